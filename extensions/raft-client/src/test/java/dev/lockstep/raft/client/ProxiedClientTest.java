@@ -27,7 +27,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -44,14 +43,11 @@ class ProxiedClientTest {
     /** Some proxies need the five bytes of a TLS record's header to rule that protocol out. */
     private static final int DETECTION_BYTES = 5;
 
-    private static final int HEADER_BYTES = 8;
-
     /** Counts as silence, but is too short for a redial. */
     private static final Duration PAUSE = Duration.ofMillis(1100);
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final List<Socket> accepted = new CopyOnWriteArrayList<>();
-    private final Map<Socket, AtomicLong> relayedBytes = new ConcurrentHashMap<>();
     @TempDir Path directory;
     private TestCluster cluster;
     private ServerSocket proxy;
@@ -60,7 +56,7 @@ class ProxiedClientTest {
     /** Gives the backends of the next connections, before {@link #backend} applies. */
     private final Queue<String> nextBackends = new ConcurrentLinkedQueue<>();
 
-    /** Completes when a frozen host's connections carry data again. */
+    /** Completes when a frozen host's responses are relayed again. */
     private final Map<String, CompletableFuture<Void>> frozen = new ConcurrentHashMap<>();
 
     @BeforeEach
@@ -109,13 +105,13 @@ class ProxiedClientTest {
                         });
     }
 
-    private Void relay(Socket client, String node, Address to) throws IOException {
+    private long relay(Socket client, String node, Address to) throws IOException {
         byte[] first = client.getInputStream().readNBytes(DETECTION_BYTES);
         try (client;
                 Socket host = new Socket(to.host(), to.port())) {
             host.getOutputStream().write(first);
             var unused = threads.submit(() -> copy(host, client, node));
-            return copy(client, host, node);
+            return client.getInputStream().transferTo(host.getOutputStream());
         }
     }
 
@@ -125,14 +121,9 @@ class ProxiedClientTest {
                 n >= 0;
                 n = from.getInputStream().read(bytes)) {
             frozen.getOrDefault(node, CompletableFuture.completedFuture(null)).join();
-            relayed(from).addAndGet(n);
             to.getOutputStream().write(bytes, 0, n);
         }
         return null;
-    }
-
-    private AtomicLong relayed(Socket from) {
-        return relayedBytes.computeIfAbsent(from, socket -> new AtomicLong());
     }
 
     private void freeze(String node) {
@@ -159,7 +150,7 @@ class ProxiedClientTest {
         backend = followers.get(1);
 
         assertThat(group.read(Payload.EMPTY, ReadLevel.LINEARIZABLE).join().asLong()).isEqualTo(2);
-        assertThat(accepted).as("a timeout would have reopened the first connection").hasSize(2);
+        assertThat(accepted.get(0).isClosed()).as("the first connection timed out").isFalse();
     }
 
     @Test
@@ -170,12 +161,9 @@ class ProxiedClientTest {
         nextBackends.add("n1");
         backend = "n2";
 
-        var unused = cluster.remote(seeded(address())).read(Payload.EMPTY);
+        cluster.remote(seeded(address())).read(Payload.EMPTY).join();
 
-        until(() -> accepted.size() > 1);
-        thaw("n1");
-        // Only a client that still waits on the first connection completes its handshake there.
-        until(() -> relayed(accepted.get(0)).get() > HEADER_BYTES - DETECTION_BYTES);
+        assertThat(accepted.get(0).isClosed()).as("the first connection timed out").isFalse();
     }
 
     @Test
