@@ -1,6 +1,7 @@
 /** A JSON API, health checks, metrics and a dashboard over HTTP. */
 // Micrometer and Netty 4.1 have automatic module names only.
-@SuppressWarnings("requires-automatic")
+// The command has no descriptor.
+@SuppressWarnings({"requires-automatic", "module"})
 module dev.lockstep.raft.admin {
     requires transitive dev.lockstep.raft.core;
     requires transitive dev.lockstep.raft.transport.netty;
@@ -20,6 +21,10 @@ module dev.lockstep.raft.admin {
 
     exports dev.lockstep.raft.admin;
     exports dev.lockstep.raft.admin.api;
+    exports dev.lockstep.raft.admin.cluster to
+            dev.lockstep.raft.cli;
+    exports dev.lockstep.raft.admin.doctor to
+            dev.lockstep.raft.cli;
 
     opens dev.lockstep.raft.admin.api to
             com.google.gson;

@@ -1,11 +1,11 @@
 package dev.lockstep.raft.cli;
 
-import dev.lockstep.raft.admin.api.Cause;
 import dev.lockstep.raft.admin.api.ClusterInfo;
 import dev.lockstep.raft.admin.api.ClusterNode;
 import dev.lockstep.raft.admin.api.Diagnosis;
 import dev.lockstep.raft.admin.api.Finding;
 import dev.lockstep.raft.admin.api.NodeInfo;
+import dev.lockstep.raft.admin.doctor.Cause;
 import dev.lockstep.raft.cli.console.CommandException;
 import dev.lockstep.raft.cli.console.Exit;
 import dev.lockstep.raft.cli.console.Output;

@@ -8,8 +8,8 @@ import dev.lockstep.raft.admin.api.GroupInfo;
 import dev.lockstep.raft.admin.api.Members;
 import dev.lockstep.raft.admin.api.MemoryInfo;
 import dev.lockstep.raft.admin.api.NodeInfo;
-import dev.lockstep.raft.admin.api.Outage;
-import dev.lockstep.raft.admin.cluster.OutageAnalysis;
+import dev.lockstep.raft.admin.cluster.ClusterView;
+import dev.lockstep.raft.admin.cluster.Outage;
 import dev.lockstep.raft.admin.doctor.Causes;
 import dev.lockstep.raft.cli.console.CommandException;
 import dev.lockstep.raft.cli.console.Exit;
@@ -71,12 +71,13 @@ final class StatusCommand implements Callable<Integer> {
             throw new CommandException(Exit.USAGE, "--halted needs --safe-to-stop NODE");
         }
         Cluster cluster = connection.open();
-        ClusterInfo status = poll(cluster);
+        ClusterView view = poll(cluster);
+        ClusterInfo status = view.info();
         List<String> problems = problems(status);
         // The checks can take seconds, by which time a node may no longer be safe to stop.
-        FindingsReport report = stopping == null ? findings(cluster, status) : null;
+        FindingsReport report = stopping == null ? findings(cluster, view) : null;
         output.json(status, "findings", report == null ? null : report.findings());
-        print(status, report);
+        print(view, report);
         if (!output.json && stopping == null) {
             printPromotions(cluster, status);
         }
@@ -128,29 +129,30 @@ final class StatusCommand implements Callable<Integer> {
     }
 
     /** Returns null if no node reports findings, so that only their faults can be shown. */
-    private @Nullable FindingsReport findings(Cluster cluster, ClusterInfo status) {
+    private @Nullable FindingsReport findings(Cluster cluster, ClusterView view) {
+        ClusterInfo status = view.info();
         if (status.nodes().stream().noneMatch(FindingsReport::hasFindings)) {
             return null;
         }
         try {
             List<Finding> findings = FindingsReport.ask(cluster, status).findings();
-            return new FindingsReport(findings, Causes.of(status, findings));
+            return new FindingsReport(findings, Causes.of(view, findings));
         } catch (CommandException e) {
             output.warn("the checks could not run: " + CommandException.describe(e));
             return null;
         }
     }
 
-    private ClusterInfo poll(Cluster cluster) {
+    private ClusterView poll(Cluster cluster) {
         Deadline deadline = cluster.deadline();
         String shown = "";
         while (true) {
             String reason;
             try {
-                ClusterInfo status = cluster.status();
-                List<String> problems = problems(status);
+                ClusterView view = cluster.view();
+                List<String> problems = problems(view.info());
                 if (problems.isEmpty() || !await || !deadline.pause()) {
-                    return status;
+                    return view;
                 }
                 reason = problems.get(0);
             } catch (CommandException e) {
@@ -217,8 +219,9 @@ final class StatusCommand implements Callable<Integer> {
                 : "not ready";
     }
 
-    private void print(ClusterInfo status, @Nullable FindingsReport report) {
-        Outage outage = OutageAnalysis.of(status);
+    private void print(ClusterView view, @Nullable FindingsReport report) {
+        ClusterInfo status = view.info();
+        Outage outage = view.outage();
         if (outage != null) {
             output.text(outage.headline());
             output.text(outage.advice());

@@ -1,8 +1,11 @@
 package dev.lockstep.raft.cli.remote;
 
 import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonDeserializer;
 import com.google.gson.JsonParseException;
 import dev.lockstep.raft.admin.api.ApiError;
+import dev.lockstep.raft.admin.cluster.ClusterView;
 import dev.lockstep.raft.cli.console.CommandException;
 import dev.lockstep.raft.cli.console.Exit;
 import java.io.IOException;
@@ -35,7 +38,14 @@ public final class AdminClient {
     private static final int CONNECT_MILLIS = 3_000;
     private static final int READ_MILLIS = 10_000;
     private static final int MAX_JSON_BYTES = 32 << 20;
-    private static final Gson GSON = new Gson();
+    private static final Gson GSON =
+            new GsonBuilder()
+                    .registerTypeAdapter(
+                            ClusterView.class,
+                            (JsonDeserializer<ClusterView>)
+                                    (json, type, context) ->
+                                            ClusterView.fromJson(json.getAsJsonObject()))
+                    .create();
 
     /** How an endpoint of any release begins its response to a path that it does not know. */
     private static final String UNKNOWN_ROUTE = "not found; use /live";

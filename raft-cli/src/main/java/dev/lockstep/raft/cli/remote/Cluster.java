@@ -9,6 +9,7 @@ import dev.lockstep.raft.admin.api.GroupPage;
 import dev.lockstep.raft.admin.api.NodeInfo;
 import dev.lockstep.raft.admin.api.Promotions;
 import dev.lockstep.raft.admin.api.ShardSets;
+import dev.lockstep.raft.admin.cluster.ClusterView;
 import dev.lockstep.raft.cli.console.CommandException;
 import dev.lockstep.raft.cli.console.Exit;
 import java.io.IOException;
@@ -88,10 +89,15 @@ public final class Cluster {
     }
 
     public ClusterInfo status() {
-        return read(
-                "/v1/cluster",
-                ClusterInfo.class,
-                info -> info.groups() > 0 && info.unavailableGroups() == 0 && !isPartial(info));
+        return view().info();
+    }
+
+    public ClusterView view() {
+        return read("/v1/cluster", ClusterView.class, view -> isComplete(view.info()));
+    }
+
+    private static boolean isComplete(ClusterInfo info) {
+        return info.groups() > 0 && info.unavailableGroups() == 0 && !isPartial(info);
     }
 
     /** Returns whether the endpoint could not ask some leader, or most voters. */

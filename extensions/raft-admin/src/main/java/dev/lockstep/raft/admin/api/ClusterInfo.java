@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  *     groups. Removed nodes are not listed
  * @param zones whether the groups survive the loss of a zone; absent if no node names a zone or no
  *     group is open
- * @param outage the missing members and their effect; absent if none is missing, and before 0.10
  */
 public record ClusterInfo(
         String cluster,
@@ -37,64 +36,11 @@ public record ClusterInfo(
         int closedGroups,
         List<String> unreportedGroups,
         List<String> unaskedNodes,
-        @Nullable ZoneSafety zones,
-        @Nullable Outage outage) {
+        @Nullable ZoneSafety zones) {
     /** Treats the lists that an older node omits as empty. */
     public ClusterInfo {
         unreportedGroups = Objects.requireNonNullElse(unreportedGroups, List.of());
         unaskedNodes = Objects.requireNonNullElse(unaskedNodes, List.of());
-    }
-
-    /** Describes a cluster without an outage. */
-    public ClusterInfo(
-            String cluster,
-            String node,
-            int groups,
-            int unavailableGroups,
-            int failuresTolerated,
-            String reason,
-            List<ClusterNode> nodes,
-            List<Election> elections,
-            int closedGroups,
-            List<String> unreportedGroups,
-            List<String> unaskedNodes,
-            @Nullable ZoneSafety zones) {
-        this(
-                cluster,
-                node,
-                groups,
-                unavailableGroups,
-                failuresTolerated,
-                reason,
-                nodes,
-                elections,
-                closedGroups,
-                unreportedGroups,
-                unaskedNodes,
-                zones,
-                null);
-    }
-
-    /**
-     * Returns a copy with another outage.
-     *
-     * @since 0.10
-     */
-    public ClusterInfo withOutage(@Nullable Outage other) {
-        return new ClusterInfo(
-                cluster,
-                node,
-                groups,
-                unavailableGroups,
-                failuresTolerated,
-                reason,
-                nodes,
-                elections,
-                closedGroups,
-                unreportedGroups,
-                unaskedNodes,
-                zones,
-                other);
     }
 
     /** Describes a cluster without zones. */

@@ -4,7 +4,6 @@ import dev.lockstep.raft.admin.api.ClusterInfo;
 import dev.lockstep.raft.admin.api.ClusterNode;
 import dev.lockstep.raft.admin.api.Election;
 import dev.lockstep.raft.admin.api.Members;
-import dev.lockstep.raft.admin.api.Outage;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -120,28 +119,25 @@ final class ClusterSafety {
             tolerated = 0;
         }
         Coverage coverage = Coverage.of(reports, groups.keySet(), names, errors.keySet());
-        ClusterInfo info =
-                new ClusterInfo(
-                        cluster,
-                        self,
-                        groups.size(),
-                        unavailable,
-                        tolerated,
-                        reason + coverage.caveat(),
-                        names.stream().map(node -> node(node, errors, coverage)).toList(),
-                        elections(),
-                        coverage.closed().size(),
-                        coverage.unreported(),
-                        coverage.unasked(),
-                        groups.isEmpty()
-                                        || names.stream()
-                                                .allMatch(node -> zones.apply(node) == null)
-                                ? null
-                                : ZoneVerdicts.of(groups, zones));
-        return info.withOutage(outage(info));
+        return new ClusterInfo(
+                cluster,
+                self,
+                groups.size(),
+                unavailable,
+                tolerated,
+                reason + coverage.caveat(),
+                names.stream().map(node -> node(node, errors, coverage)).toList(),
+                elections(),
+                coverage.closed().size(),
+                coverage.unreported(),
+                coverage.unasked(),
+                groups.isEmpty() || names.stream().allMatch(node -> zones.apply(node) == null)
+                        ? null
+                        : ZoneVerdicts.of(groups, zones));
     }
 
-    private @Nullable Outage outage(ClusterInfo info) {
+    /** Explains what {@link #describe} has returned, or returns null if no member is missing. */
+    @Nullable Outage outage(ClusterInfo info) {
         OutageAnalysis analysis = new OutageAnalysis(info);
         if (info.unavailableGroups() > 0) {
             Map<String, Map<String, ReplicaState>> replicas = byGroup(reports);

@@ -39,7 +39,11 @@ public final class ClusterSurvey {
 
     /** The reports of the nodes that responded, by node, and the conclusions from them. */
     record Survey(
-            Map<String, NodeReport> reports, Map<String, GroupSafety> groups, ClusterInfo info) {}
+            Map<String, NodeReport> reports, Map<String, GroupSafety> groups, ClusterView view) {
+        ClusterInfo info() {
+            return view.info();
+        }
+    }
 
     public ClusterSurvey(
             RaftHost host,
@@ -57,9 +61,9 @@ public final class ClusterSurvey {
         return surveys.get();
     }
 
-    /** Returns the cluster's current state. */
-    public CompletableFuture<ClusterInfo> cluster() {
-        return surveys.get().thenApply(Survey::info);
+    /** Returns the cluster's current state, and the cause of any outage. */
+    public CompletableFuture<ClusterView> view() {
+        return surveys.get().thenApply(Survey::view);
     }
 
     /** Finds the nodes that have a group open: the leader first and witnesses last. */
@@ -178,10 +182,11 @@ public final class ClusterSurvey {
                                     new ClusterSafety(
                                             reports, this::endpoint, this::zone, knownGroups);
                             knownGroups = safety.groups();
+                            ClusterInfo info = safety.describe(self.cluster(), self.node(), errors);
                             return new Survey(
                                     reports,
                                     safety.groups(),
-                                    safety.describe(self.cluster(), self.node(), errors));
+                                    new ClusterView(info, safety.outage(info)));
                         },
                         executor);
     }

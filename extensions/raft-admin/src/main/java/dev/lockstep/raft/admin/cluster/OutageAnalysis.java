@@ -6,7 +6,6 @@ import dev.lockstep.raft.admin.api.FaultInfo;
 import dev.lockstep.raft.admin.api.GroupInfo;
 import dev.lockstep.raft.admin.api.Members;
 import dev.lockstep.raft.admin.api.NodeInfo;
-import dev.lockstep.raft.admin.api.Outage;
 import dev.lockstep.raft.model.HostFinding;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -55,14 +54,8 @@ public final class OutageAnalysis {
         disconnected = members(this::isDisconnected);
     }
 
-    /**
-     * Returns the outage that a node has reported. For a node before 0.10 it is derived from the
-     * other fields, which include the voters only if there is one group.
-     */
-    public static @Nullable Outage of(ClusterInfo cluster) {
-        if (cluster.outage() != null) {
-            return cluster.outage();
-        }
+    /** Derives the outage from a summary, which includes the voters only if there is one group. */
+    static @Nullable Outage derive(ClusterInfo cluster) {
         OutageAnalysis analysis = new OutageAnalysis(cluster);
         List<GroupInfo> replicas = analysis.soleReplicas();
         if (cluster.unavailableGroups() == 1 && !replicas.isEmpty()) {

@@ -2,12 +2,11 @@ package dev.lockstep.raft.admin.doctor;
 
 import static dev.lockstep.raft.admin.cluster.OutageAnalysis.NO_CONNECTION;
 
-import dev.lockstep.raft.admin.api.Cause;
 import dev.lockstep.raft.admin.api.ClusterInfo;
 import dev.lockstep.raft.admin.api.ClusterNode;
 import dev.lockstep.raft.admin.api.Finding;
-import dev.lockstep.raft.admin.api.Outage;
-import dev.lockstep.raft.admin.cluster.OutageAnalysis;
+import dev.lockstep.raft.admin.cluster.ClusterView;
+import dev.lockstep.raft.admin.cluster.Outage;
 import dev.lockstep.raft.runtime.health.ReadinessCheck;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -25,8 +24,9 @@ public final class Causes {
     private Causes() {}
 
     /** Returns the warnings and critical findings, worst first. */
-    public static List<Cause> of(ClusterInfo cluster, List<Finding> findings) {
-        Outage outage = OutageAnalysis.of(cluster);
+    public static List<Cause> of(ClusterView view, List<Finding> findings) {
+        ClusterInfo cluster = view.info();
+        Outage outage = view.outage();
         Map<String, List<Finding>> byNode = new TreeMap<>();
         List<Cause> others = new ArrayList<>();
         for (Finding finding : findings) {

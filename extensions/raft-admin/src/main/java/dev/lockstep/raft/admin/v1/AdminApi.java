@@ -8,7 +8,6 @@ import com.google.gson.JsonParseException;
 import com.google.gson.Strictness;
 import dev.lockstep.raft.admin.api.AtomicLongPageRequest;
 import dev.lockstep.raft.admin.api.BackupRequest;
-import dev.lockstep.raft.admin.api.ClusterInfo;
 import dev.lockstep.raft.admin.api.DeleteKeysRequest;
 import dev.lockstep.raft.admin.api.DeleteRequest;
 import dev.lockstep.raft.admin.api.Diagnosis;
@@ -30,6 +29,7 @@ import dev.lockstep.raft.admin.api.SnapshotRequest;
 import dev.lockstep.raft.admin.api.TransferRequest;
 import dev.lockstep.raft.admin.api.WatchRequest;
 import dev.lockstep.raft.admin.cluster.ClusterSurvey;
+import dev.lockstep.raft.admin.cluster.ClusterView;
 import dev.lockstep.raft.admin.cluster.NodeReport;
 import dev.lockstep.raft.admin.cluster.PeerClient;
 import dev.lockstep.raft.admin.cluster.PreStop;
@@ -53,10 +53,12 @@ import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -123,7 +125,7 @@ public final class AdminApi implements AutoCloseable {
     private final PreStop preStop;
     private final Comparisons comparisons = new Comparisons(this::diagnose, System::nanoTime);
     private final List<Runnable> registrations = new ArrayList<>();
-    private final SharedCall<Diagnosis> diagnoses;
+    private final SharedCall<Doctor.Result> diagnoses;
     private final GroupQueries queries;
     private final GroupOperations operations;
     private final ReplicaResets resets;
@@ -185,14 +187,24 @@ public final class AdminApi implements AutoCloseable {
         return preStop;
     }
 
-    private CompletableFuture<ClusterInfo> status() {
-        return shards.runsASet()
-                ? HandoverFilter.survey(
-                        survey::cluster, RaftOptions.defaults().heartbeatInterval(), executor)
-                : survey.cluster();
+    private CompletableFuture<ClusterView> status() {
+        if (!shards.runsASet()) {
+            return survey.view();
+        }
+        AtomicReference<ClusterView> latest = new AtomicReference<>();
+        return HandoverFilter.survey(
+                        () ->
+                                survey.view()
+                                        .thenApply(view -> latest.updateAndGet(old -> view).info()),
+                        RaftOptions.defaults().heartbeatInterval(),
+                        executor)
+                .thenApply(
+                        info ->
+                                new ClusterView(
+                                        info, Objects.requireNonNull(latest.get()).outage()));
     }
 
-    private CompletableFuture<Diagnosis> diagnose() {
+    private CompletableFuture<Doctor.Result> diagnose() {
         return diagnoses.get();
     }
 
@@ -210,7 +222,7 @@ public final class AdminApi implements AutoCloseable {
                         case "/v1/node" -> reports.get().thenApply(NodeReport::info);
                         case "/v1/backups" ->
                                 CompletableFuture.completedFuture(BackupReporter.report(host));
-                        case "/v1/cluster" -> survey.cluster();
+                        case "/v1/cluster" -> survey.view().thenApply(ClusterView::toJson);
                         case GroupQueries.PAGE_PATH -> queries.page(query);
                         case GroupQueries.DETAIL_PATH -> {
                             if (query.apply(ReplicaResets.PARAMETER) != null) {

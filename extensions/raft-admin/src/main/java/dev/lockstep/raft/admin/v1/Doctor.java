@@ -6,7 +6,9 @@ import dev.lockstep.raft.admin.api.Diagnosis;
 import dev.lockstep.raft.admin.api.Finding;
 import dev.lockstep.raft.admin.api.NodeInfo;
 import dev.lockstep.raft.admin.cluster.ClusterSurvey;
+import dev.lockstep.raft.admin.cluster.ClusterView;
 import dev.lockstep.raft.admin.cluster.PeerClient;
+import dev.lockstep.raft.admin.doctor.Cause;
 import dev.lockstep.raft.admin.doctor.Causes;
 import dev.lockstep.raft.admin.doctor.ClusterChecks;
 import dev.lockstep.raft.admin.doctor.ClusterFacts;
@@ -31,14 +33,17 @@ import java.util.function.Supplier;
 /** Compares the nodes, and merges the result with each node's own findings. */
 final class Doctor {
     private final ClusterSurvey survey;
-    private final Supplier<CompletableFuture<ClusterInfo>> status;
+    private final Supplier<CompletableFuture<ClusterView>> status;
     private final Supplier<NodeFacts> local;
     private final Comparisons comparisons;
     private final Executor executor;
 
+    /** A {@link Diagnosis} with a further field. That record is released, and so cannot grow. */
+    record Result(String cluster, String node, List<Finding> findings, List<Cause> causes) {}
+
     Doctor(
             ClusterSurvey survey,
-            Supplier<CompletableFuture<ClusterInfo>> status,
+            Supplier<CompletableFuture<ClusterView>> status,
             Supplier<NodeFacts> local,
             Comparisons comparisons,
             Executor executor) {
@@ -49,11 +54,12 @@ final class Doctor {
         this.executor = executor;
     }
 
-    CompletableFuture<Diagnosis> diagnose() {
+    CompletableFuture<Result> diagnose() {
         return status.get().thenComposeAsync(this::diagnose, executor);
     }
 
-    private CompletableFuture<Diagnosis> diagnose(ClusterInfo cluster) {
+    private CompletableFuture<Result> diagnose(ClusterView view) {
+        ClusterInfo cluster = view.info();
         Map<String, CompletableFuture<List<HostFinding>>> own = new TreeMap<>();
         for (ClusterNode node : cluster.nodes()) {
             NodeInfo info = node.info();
@@ -76,11 +82,11 @@ final class Doctor {
                                                 }
                                             });
                             List<Finding> findings = all.toList();
-                            return new Diagnosis(
+                            return new Result(
                                     cluster.cluster(),
                                     cluster.node(),
                                     findings,
-                                    Causes.of(cluster, findings));
+                                    Causes.of(view, findings));
                         },
                         executor);
     }

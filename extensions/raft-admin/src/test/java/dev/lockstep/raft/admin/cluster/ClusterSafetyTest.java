@@ -8,7 +8,6 @@ import dev.lockstep.raft.admin.api.ClusterNode;
 import dev.lockstep.raft.admin.api.FaultInfo;
 import dev.lockstep.raft.admin.api.Members;
 import dev.lockstep.raft.admin.api.NodeInfo;
-import dev.lockstep.raft.admin.api.Outage;
 import dev.lockstep.raft.admin.api.ZoneRisk;
 import dev.lockstep.raft.admin.api.ZoneSafety;
 import java.util.HashMap;
@@ -21,6 +20,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ClusterSafetyTest {
+    private Outage lastOutage;
     private final Map<String, List<String>> closed = new TreeMap<>();
     private final Map<String, String> histories = new TreeMap<>();
     private final Map<String, String> errors = new TreeMap<>();
@@ -434,7 +434,8 @@ class ClusterSafetyTest {
     }
 
     private Outage outage() {
-        return expect(0, "").outage();
+        expect(0, "");
+        return lastOutage;
     }
 
     private ClusterInfo expect(int tolerated, String safeToStop) {
@@ -495,6 +496,7 @@ class ClusterSafetyTest {
                         earlier);
         earlier = safety.groups();
         ClusterInfo info = safety.describe("test", "a", errors);
+        lastOutage = safety.outage(info);
         assertThat(info.failuresTolerated()).as(info.reason()).isEqualTo(tolerated);
         assertThat(
                         info.nodes().stream()

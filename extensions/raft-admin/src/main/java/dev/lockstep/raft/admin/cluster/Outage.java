@@ -1,4 +1,4 @@
-package dev.lockstep.raft.admin.api;
+package dev.lockstep.raft.admin.cluster;
 
 import java.util.List;
 
@@ -12,7 +12,6 @@ import java.util.List;
  * @param disconnected the members whose endpoints respond, but that have no Raft connection
  * @param blocking the unreachable voters of the unavailable groups; empty if one of those groups is
  *     unavailable for another reason
- * @since 0.10
  */
 public record Outage(
         String headline,

@@ -1,5 +1,6 @@
-package dev.lockstep.raft.admin.api;
+package dev.lockstep.raft.admin.doctor;
 
+import dev.lockstep.raft.admin.api.Finding;
 import java.util.List;
 
 /**
@@ -7,6 +8,5 @@ import java.util.List;
  *
  * @param finding the cause, which has the worst severity of its consequences
  * @param consequences the findings that end with the cause. One may be listed under several causes
- * @since 0.10
  */
 public record Cause(Finding finding, List<Finding> consequences) {}
