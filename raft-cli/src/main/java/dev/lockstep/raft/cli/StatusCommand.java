@@ -71,7 +71,7 @@ final class StatusCommand implements Callable<Integer> {
             throw new CommandException(Exit.USAGE, "--halted needs --safe-to-stop NODE");
         }
         Cluster cluster = connection.open();
-        ClusterView view = poll(cluster);
+        ClusterView view = poll(cluster).withDerivedOutage();
         ClusterInfo status = view.info();
         List<String> problems = problems(status);
         // The checks can take seconds, by which time a node may no longer be safe to stop.

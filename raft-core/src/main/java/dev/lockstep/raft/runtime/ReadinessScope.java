@@ -17,8 +17,8 @@ import java.util.function.Predicate;
  *
  * <p>A replica that moves to or from a serving host does not count: its group serves without it,
  * and a move of many groups would otherwise make all hosts unready at once. A replica that its
- * group relies on always counts, because a rolling restart stops the next host when this one is
- * ready.
+ * group relies on counts, because a rolling restart stops the next host when this one is ready. An
+ * empty replica can know that only once a host of its group has contacted it.
  */
 final class ReadinessScope {
     private final NodeId self;

@@ -166,7 +166,7 @@ final class AdminRoutes implements AutoCloseable {
 
     private static Response encode(AdminApi.Reply reply) {
         if (!(reply.body() instanceof AdminApi.Download download)) {
-            return Response.json(reply.status(), reply.body());
+            return Response.json(reply.status(), reply.json());
         }
         return Response.stream(
                 download.compress() ? "application/gzip" : "application/octet-stream",

@@ -34,9 +34,9 @@ public final class NonMembers {
         rivals.put(node, nowNanos);
     }
 
-    /** Returns, once per report, whether the node has reported another history since that time. */
-    boolean takeRival(NodeId node, long sinceNanos) {
-        Long heardNanos = rivals.remove(node);
+    /** Returns whether the node has reported another history since that time. */
+    boolean isRival(NodeId node, long sinceNanos) {
+        Long heardNanos = rivals.get(node);
         return heardNanos != null && heardNanos >= sinceNanos;
     }
 

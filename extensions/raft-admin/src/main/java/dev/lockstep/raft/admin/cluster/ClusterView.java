@@ -15,11 +15,15 @@ public record ClusterView(ClusterInfo info, @Nullable Outage outage) {
     private static final Gson GSON = new Gson();
     private static final String OUTAGE = "outage";
 
-    /** Reads a response. The outage is derived if the node runs a release before 0.10. */
     public static ClusterView fromJson(JsonObject json) {
-        ClusterInfo info = GSON.fromJson(json, ClusterInfo.class);
-        Outage outage = GSON.fromJson(json.get(OUTAGE), Outage.class);
-        return new ClusterView(info, outage == null ? OutageAnalysis.derive(info) : outage);
+        return new ClusterView(
+                GSON.fromJson(json, ClusterInfo.class),
+                GSON.fromJson(json.get(OUTAGE), Outage.class));
+    }
+
+    /** Adds the outage that a node before 0.10 does not report. */
+    public ClusterView withDerivedOutage() {
+        return outage == null ? new ClusterView(info, OutageAnalysis.derive(info)) : this;
     }
 
     public JsonObject toJson() {

@@ -133,7 +133,14 @@ public final class AdminApi implements AutoCloseable {
     private final ShardsApi shards;
 
     /** A response, whose body is a {@link Download} or a record to send as JSON. */
-    public record Reply(int status, Object body) {}
+    public record Reply(int status, Object body, Object json) {
+        /** Creates a reply. Its JSON is that of the body, and of any fields that the body lacks. */
+        static Reply of(int status, Object value) {
+            return value instanceof ClusterView view
+                    ? new Reply(status, view.info(), view.toJson())
+                    : new Reply(status, value, value);
+        }
+    }
 
     /** A backup, which the receiver must close. */
     public record Download(Backup backup, boolean compress) {}
@@ -222,7 +229,7 @@ public final class AdminApi implements AutoCloseable {
                         case "/v1/node" -> reports.get().thenApply(NodeReport::info);
                         case "/v1/backups" ->
                                 CompletableFuture.completedFuture(BackupReporter.report(host));
-                        case "/v1/cluster" -> survey.view().thenApply(ClusterView::toJson);
+                        case "/v1/cluster" -> survey.view();
                         case GroupQueries.PAGE_PATH -> queries.page(query);
                         case GroupQueries.DETAIL_PATH -> {
                             if (query.apply(ReplicaResets.PARAMETER) != null) {
@@ -354,11 +361,11 @@ public final class AdminApi implements AutoCloseable {
     private CompletableFuture<Reply> reply(Supplier<CompletableFuture<?>> handler) {
         return CompletableFuture.completedFuture(handler)
                 .thenComposeAsync(
-                        call -> call.get().thenApply(body -> new Reply(200, body)), executor)
+                        call -> call.get().thenApply(body -> Reply.of(200, body)), executor)
                 .exceptionally(
                         failure -> {
                             ApiException error = ApiException.of(failure);
-                            return new Reply(error.status(), error.error());
+                            return Reply.of(error.status(), error.error());
                         });
     }
 

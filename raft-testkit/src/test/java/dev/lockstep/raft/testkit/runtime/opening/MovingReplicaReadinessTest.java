@@ -157,7 +157,7 @@ class MovingReplicaReadinessTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void hostWithItsOwnGroupOfTheSameNameIsRefusedAtOnce(boolean hasWrites) throws IOException {
+    void hostWithItsOwnGroupOfTheSameNameIsNamedAsTheCause(boolean hasWrites) throws IOException {
         world.checkApart(nodes(6));
         startAlone(6);
         ALL.forEach(node -> world.cut(node, id(6)));
@@ -171,8 +171,7 @@ class MovingReplicaReadinessTest {
         world.pass(LONG);
         for (int node = 1; node <= 3; node++) { // on the leader and on its followers
             var added = g(node).changeMembers(MembershipChange.builder().addVoter("n6").build());
-            assertThat(world.waitUntil(added::isDone, Duration.ofSeconds(3))).isTrue();
-            assertThatThrownBy(added::join)
+            assertThatThrownBy(() -> world.join(added))
                     .hasMessageContaining("n6 has another group of the same name");
         }
         g(6).close();
