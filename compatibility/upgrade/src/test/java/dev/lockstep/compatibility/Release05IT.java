@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  *       version restores a backup set of the other.
  * </ul>
  */
-class FifthReleaseIT {
+class Release05IT {
     private static final String[] NODES = {"n1", "n2", "n3"};
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  *       again; snapshots travel both ways.
  * </ul>
  */
-class ThirdReleaseIT {
+class Release03IT {
     private static final String[] NODES = {"n1", "n2", "n3"};
     private static final int GROUPS = 3;
     private static final String SESSION_QUOTA = "Limiting the session results of group catalog";

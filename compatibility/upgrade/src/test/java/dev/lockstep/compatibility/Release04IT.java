@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  *       connection closes it after a wrong one.
  * </ul>
  */
-class FourthReleaseIT {
+class Release04IT {
     private static final String WITNESS = "w";
     private static final String[] NODES = {"n1", "n2", WITNESS};
     private static final int GROUPS = 7;

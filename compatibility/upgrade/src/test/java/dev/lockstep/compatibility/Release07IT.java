@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  *   <li>Row evidence: each version opens the other's store, but not with a stricter decoder.
  * </ul>
  */
-class SeventhReleaseIT {
+class Release07IT {
     private static final List<String> NODES = List.of("n1", "n2");
     private static final String WORDS = "first," + Words.OBSOLETE;
 

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  *   <li>ShedLock: each version's provider honors the other's entries, which have no TTL.
  * </ul>
  */
-class EighthReleaseIT {
+class Release08IT {
     private static final List<String> PAIR = List.of("n1", "n2");
     private static final String NEWCOMER = "n3";
 
