@@ -94,6 +94,22 @@ class ManualTest {
     }
 
     @Test
+    void javadocStartsWithTheManualsTenTypes() throws IOException {
+        String manual = Files.readString(Path.of("../docs/README.md"));
+        String table =
+                manual.substring(manual.indexOf("## Ten types"), manual.indexOf("## Ten keys"));
+        String javadoc = Files.readString(Path.of("../scripts/javadoc-overview.html"));
+
+        assertThat(
+                        Pattern.compile("<td>\\{@link [a-z.]+(\\w+)")
+                                .matcher(javadoc)
+                                .results()
+                                .map(each -> each.group(1)))
+                .hasSize(10)
+                .allMatch(type -> table.contains("\n| `" + type + "` |"));
+    }
+
+    @Test
     void missingTargetsAreDetected() {
         Path readme = ROOT.resolve("README.md");
         assertThat(resolves(readme, "#lockstep")).isTrue();

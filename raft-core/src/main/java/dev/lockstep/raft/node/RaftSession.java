@@ -17,7 +17,8 @@ import java.util.concurrent.CompletableFuture;
  * <p>An open session sends keepalives while its host can reach the group. It expires if nothing
  * from it reaches the log for {@code sessionTimeout}, measured by log timestamps. After that every
  * command fails, and you must open a new session. Close sessions that you no longer need, because a
- * group allows only {@code maxSessions}.
+ * group allows only {@code maxSessions}. Most services use a {@link RenewingSession}, which opens
+ * and replaces sessions by itself.
  */
 public interface RaftSession extends AutoCloseable {
     /**

@@ -4,6 +4,21 @@
  * and read. Hosts, groups and sessions can be used from any thread.
  *
  * <p>Names such as {@code proposalTimeout} refer to {@link dev.lockstep.raft.model.RaftOptions}.
+ *
+ * <ul>
+ *   <li>Run a host and its groups: {@link RaftHost}, {@link HostSettings}, {@link HostOperations},
+ *       {@link RaftGroup}, {@link AutopilotOptions}.
+ *   <li>Write and read: {@link RenewingSession}, {@link RaftSession}, {@link GroupClient}, {@link
+ *       Subscription}.
+ *   <li>Use your own types: {@link TypedStateMachine}, {@link TypedGroup}, {@link TypedClient},
+ *       {@link TypedSession}, {@link Codec}, {@link Codecs}.
+ *   <li>Monitor: {@link HostHealth}, {@link HostStatus}, {@link GroupStatus}, {@link GroupReport},
+ *       {@link MemoryStatus}, {@link QuotaStatus}, {@link EffectiveOptions}, {@link ClusterGroups}.
+ *   <li>Back up: {@link Backup}, {@link BackupInfo}, {@link BackupSet}.
+ *   <li>Extend a host, or wrap a client: {@link HostExtension}, {@link GroupManager}, {@link
+ *       ManagedGroups}, {@link ForwardingGroupClient}, {@link DirectCompletion}, {@link
+ *       HistoryPinning}, {@link SessionRelay}, {@link SecretFile}.
+ * </ul>
  */
 @NullMarked
 package dev.lockstep.raft.node;
