@@ -16,9 +16,13 @@ import java.util.TreeMap;
  * The options of all nodes.
  *
  * @param unknown why the options of the remaining nodes are not known, by node
+ * @param older those of the remaining nodes that run a release without options
  */
 record OptionSurvey(
-        List<OptionsInfo> nodes, List<OptionDifference> differences, Map<String, String> unknown) {
+        List<OptionsInfo> nodes,
+        List<OptionDifference> differences,
+        Map<String, String> unknown,
+        List<String> older) {
     static final String OLDER = "it runs an older release, which cannot report or change options";
 
     private static final int MAX_NOTES = 5;
@@ -26,6 +30,7 @@ record OptionSurvey(
     static OptionSurvey of(Cluster cluster, ClusterInfo status) {
         List<OptionsInfo> nodes = new ArrayList<>();
         Map<String, String> unknown = new TreeMap<>();
+        List<String> older = new ArrayList<>();
         for (ClusterNode node : status.nodes()) {
             if (node.info() == null) {
                 unknown.put(node.node(), "it is down or not reporting");
@@ -40,9 +45,12 @@ record OptionSurvey(
                 }
             } catch (CommandException e) {
                 unknown.put(node.node(), e.unsupported ? OLDER : CommandException.describe(e));
+                if (e.unsupported) {
+                    older.add(node.node());
+                }
             }
         }
-        return new OptionSurvey(nodes, OptionDifference.among(nodes), unknown);
+        return new OptionSurvey(nodes, OptionDifference.among(nodes), unknown, older);
     }
 
     /** Describes the first differences, and the nodes with changes that a restart discards. */

@@ -84,13 +84,7 @@ final class StatusCommand implements Callable<Integer> {
         if (report == null && !output.json && stopping == null) {
             OptionSurvey options = OptionSurvey.of(cluster, status);
             options.notes().forEach(output::text);
-            options.unknown()
-                    .forEach(
-                            (node, why) -> {
-                                if (why.equals(OptionSurvey.OLDER)) {
-                                    output.text(node + ": " + why);
-                                }
-                            });
+            options.older().forEach(node -> output.text(node + ": " + OptionSurvey.OLDER));
             output.text("Findings: not checked. Run 'lockstep doctor'.");
         }
         if (!problems.isEmpty()) {

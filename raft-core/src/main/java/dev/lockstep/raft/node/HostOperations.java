@@ -1,5 +1,6 @@
 package dev.lockstep.raft.node;
 
+import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.LeaderBalance;
@@ -114,6 +115,15 @@ public abstract class HostOperations {
     /** Returns this host's current status. Does not block, but visits every group. */
     public HostStatus status() {
         return HostStatus.of(runtime.identity(), runtime.inspector(), memory());
+    }
+
+    /**
+     * Returns the {@link Fault.Code#JVM_ERROR} that has stopped this host, if any. Does not block.
+     *
+     * @since 0.10
+     */
+    public Optional<Fault> failure() {
+        return Optional.ofNullable(runtime.inspector().hostFailure());
     }
 
     /** Checks liveness and readiness. Equivalent to {@link #health(long) health(10_000)}. */

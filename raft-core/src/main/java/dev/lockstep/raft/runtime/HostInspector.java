@@ -122,7 +122,7 @@ public final class HostInspector {
     }
 
     /** Returns the fault that has stopped the whole host, or null. */
-    @Nullable Fault hostFailure() {
+    public @Nullable Fault hostFailure() {
         HostFailure failure = failStop.failure();
         return failure == null ? null : failure.fault();
     }

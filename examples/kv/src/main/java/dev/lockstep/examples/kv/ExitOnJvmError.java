@@ -1,6 +1,5 @@
 package dev.lockstep.examples.kv;
 
-import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.node.HostExtension;
 import dev.lockstep.raft.node.RaftHost;
 import java.nio.charset.StandardCharsets;
@@ -48,8 +47,7 @@ final class ExitOnJvmError implements HostExtension {
 
     @Override
     public void start(RaftHost host) {
-        String code = Fault.Code.JVM_ERROR.name();
-        watch(() -> host.health().notLive().stream().anyMatch(reason -> reason.contains(code)));
+        watch(() -> host.failure().isPresent());
     }
 
     void watch(BooleanSupplier hasJvmError) {

@@ -1,6 +1,5 @@
 package dev.lockstep.raft.spring;
 
-import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.node.RaftHost;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
@@ -47,9 +46,7 @@ final class LivenessReporter implements ApplicationListener<ApplicationReadyEven
 
     private boolean report() {
         try {
-            String code = Fault.Code.JVM_ERROR.name();
-            boolean broken =
-                    host.health().notLive().stream().anyMatch(reason -> reason.contains(code));
+            boolean broken = host.failure().isPresent();
             if (broken) {
                 AvailabilityChangeEvent.publish(publisher, host, LivenessState.BROKEN);
             }

@@ -7,6 +7,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
 import java.util.Objects;
 import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 
 /** Ends a command with a one-line message and an exit code. */
 public final class CommandException extends RuntimeException {
@@ -20,16 +21,30 @@ public final class CommandException extends RuntimeException {
     /** Whether the node does not know the request, which another node might. */
     public final boolean unsupported;
 
+    /** The code with which the admin API has refused the request, or null. */
+    public final @Nullable String code;
+
     public CommandException(Exit exit, String message) {
         this(exit, message, false);
     }
 
     public CommandException(Exit exit, String message, boolean retryable) {
-        this(exit, message, retryable, false);
+        this(exit, message, retryable, false, null);
     }
 
-    private CommandException(Exit exit, String message, boolean retryable, boolean unsupported) {
+    /** Creates the exception for a request that the admin API has refused. */
+    public static CommandException refused(String code, String message, boolean retryable) {
+        return new CommandException(Exit.REFUSED, message, retryable, false, code);
+    }
+
+    private CommandException(
+            Exit exit,
+            String message,
+            boolean retryable,
+            boolean unsupported,
+            @Nullable String code) {
         super(message);
+        this.code = code;
         this.unsupported = unsupported;
         this.exit = exit;
         this.retryable = retryable;
@@ -43,7 +58,8 @@ public final class CommandException extends RuntimeException {
                         + " runs an older release without this command; nothing was done. Upgrade"
                         + " it, or use the endpoint of an upgraded node",
                 false,
-                true);
+                true,
+                null);
     }
 
     /** Describes an error, including those whose message is only a file or host name. */

@@ -76,7 +76,7 @@ final class CoordinationGroup {
         try {
             var unused = cluster.group(DEFAULT_NAME);
         } catch (CommandException e) {
-            if (String.valueOf(e.getMessage()).contains("is not open on any node")) {
+            if ("NO_SUCH_GROUP".equals(e.code)) {
                 throw new CommandException(
                         e.exit,
                         "no coordination group was found, so there are no locks, leases or maps. A"

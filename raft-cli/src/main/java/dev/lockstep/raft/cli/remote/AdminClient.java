@@ -223,8 +223,8 @@ public final class AdminClient {
         if (!"NOT_DONE".equals(error.outcome())) {
             throw new IOException(message);
         }
-        throw new CommandException(
-                Exit.REFUSED,
+        throw CommandException.refused(
+                error.code(),
                 message,
                 status == HttpURLConnection.HTTP_UNAVAILABLE || "NOT_LEADER".equals(error.code()));
     }
