@@ -93,6 +93,12 @@ class ClusterCommandsTest {
     }
 
     @Test
+    void locksNeedACoordinationGroup() throws IOException {
+        startThree("g");
+        run("locks list").fails(3, "no coordination group was found");
+    }
+
+    @Test
     void membershipChangesAreSafeAndRepeatable() throws IOException {
         startThree("g");
         run("status --wait").prints("healthy", "survives 1 more failure", "MEMORY", " MiB");
