@@ -20,7 +20,6 @@ import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.model.SnapshotMeta;
-import dev.lockstep.raft.quorum.Quorum;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -391,19 +390,5 @@ final class ClusterChecks {
                 throw new AssertionError(entry + " is on the disk of " + server.id);
             }
         }
-    }
-
-    /** Checks that a quorum was sent the whole log, although the leader has deferred an append. */
-    void deferred(CoreServer server, boolean wasAllowed) {
-        assertThat(wasAllowed).as("%s may defer appends", server.id).isTrue();
-        assertThat(server.core.deferralDeadlineNanos() - server.core.nowNanos())
-                .as("the rest of the deferral on %s", server.id)
-                .isBetween(1L, 100_000_000L);
-        long last = server.core.lastIndex();
-        Map<ReplicaId, Long> sent = new HashMap<>(Map.of(server.id, last));
-        server.core.peers(cluster.now()).forEach(peer -> sent.put(peer.replica(), peer.next() - 1));
-        assertThat(Quorum.reached(server.core.state.configurations.membership(), sent::get))
-                .as("the index that %s has sent to a quorum", server.id)
-                .isEqualTo(last);
     }
 }

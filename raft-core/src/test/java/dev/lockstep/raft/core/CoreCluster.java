@@ -68,12 +68,6 @@ final class CoreCluster {
     /** Whether the first initial voter often loses its directory. Set it before the first step. */
     boolean wipesInitialVoter;
 
-    /** Whether leaders may defer appends in most drains. Set it before the first step. */
-    boolean defersAppends;
-
-    /** The drains that left an append deferred. */
-    long deferrals;
-
     long statesLost;
 
     /** How often a voter's directory was wiped, and how often the members were changed. */
@@ -173,10 +167,6 @@ final class CoreCluster {
         return !calm && chance(0.03);
     }
 
-    boolean mayDeferAppends() {
-        return defersAppends && chance(0.9);
-    }
-
     long now() {
         return now;
     }
@@ -212,9 +202,6 @@ final class CoreCluster {
     // ---- one step ----
 
     void step() {
-        if (defersAppends) {
-            now += random.nextLong(100_000); // nothing is deferred if acknowledgements take no time
-        }
         int what = random.nextInt(100);
         CoreServer server = servers.get(random.nextInt(servers.size()));
         if (!calm && chance(crashRate)) {
@@ -258,13 +245,6 @@ final class CoreCluster {
         } else if (what < 82) {
             if (server.isLoading()) {
                 server.load(random.nextBoolean());
-            }
-        } else if (what < 92 && defersAppends && chance(0.95)) {
-            // Reads and forwarded writes end a deferral, so they are rare.
-            for (CoreServer leader : servers) {
-                if (leader.leads() && (!calm || random.nextInt(20) == 0)) {
-                    leader.propose(++clientIds);
-                }
             }
         } else if (what < 88) {
             if (calm && random.nextInt(20) > 0) {
@@ -501,7 +481,7 @@ final class CoreCluster {
                 if (server.dirty) {
                     server.drain();
                 }
-                next = Math.min(next, server.deadlineNanos());
+                next = Math.min(next, server.core.deadlineNanos());
             }
         }
         if (next == Long.MAX_VALUE) {
@@ -512,7 +492,7 @@ final class CoreCluster {
             now += random.nextLong(2 * options.electionTimeout().toNanos());
         }
         for (CoreServer server : servers) {
-            if (server.isUp() && server.deadlineNanos() <= now) {
+            if (server.isUp() && server.core.deadlineNanos() <= now) {
                 server.step(Event.Wake.INSTANCE);
             }
         }

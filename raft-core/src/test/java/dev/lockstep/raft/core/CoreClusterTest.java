@@ -77,25 +77,6 @@ class CoreClusterTest {
         assertThat(wipes).as("wiped directories").isGreaterThan(50);
     }
 
-    @Test
-    void invariantsHoldWhileLeadersDeferAppends() {
-        long deferrals = 0;
-        for (long seed = first(); seed <= last(LONG ? 1_000 : 400); seed++) {
-            CoreCluster cluster =
-                    switch ((int) (seed % 4)) {
-                        case 0 -> new CoreCluster(seed, 3);
-                        case 1 -> new CoreCluster(seed, 5);
-                        case 2 -> new CoreCluster(seed, 3, 2);
-                        default -> new CoreCluster(seed, 5, 1, List.of(4));
-                    };
-            cluster.defersAppends = true;
-            run(seed, cluster);
-            deferrals += cluster.deferrals;
-        }
-        System.out.println("deferred appends: " + this + ", " + deferrals + " deferrals");
-        assertThat(deferrals).as("deferrals").isGreaterThan(first() == 1 ? 1_000 : -1);
-    }
-
     /** The other servers hold the group, although they are not initial voters. */
     @Test
     void soleInitialVoterThatLosesItsDirectoryDoesNotBootstrapAgain() {

@@ -158,18 +158,8 @@ final class CoreServer implements Effect.Runner, SnapshotTask.Runner {
 
     void drain() {
         dirty = false;
-        boolean mayDefer = cluster.mayDeferAppends();
-        core.controls().mayDeferAppends(mayDefer);
         core.drainEffects(this);
-        if (core.deferralDeadlineNanos() != RaftCore.NO_DEADLINE) {
-            cluster.deferrals++;
-            cluster.checks.deferred(this, mayDefer);
-        }
         cluster.checks.stepped(this);
-    }
-
-    long deadlineNanos() {
-        return Math.min(core.deadlineNanos(), core.deferralDeadlineNanos());
     }
 
     // ---- asynchronous work ----

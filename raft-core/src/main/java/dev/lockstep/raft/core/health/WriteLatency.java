@@ -46,7 +46,7 @@ public final class WriteLatency {
         averageNanos = 0;
     }
 
-    public long averageNanos() {
+    long averageNanos() {
         return averageNanos;
     }
 

@@ -48,8 +48,7 @@ import org.slf4j.Logger;
  * <p>With thousands of active groups there is little to merge within a group, so the loop visits
  * each as rarely as it can. An event that nothing waits for, such as a follower's completed sync,
  * is left for the group's next turn. Leaders align their heartbeats, so the loop sets one timer per
- * interval and sends one frame per peer. While the loop is <em>busy</em>, because many of the
- * host's groups write, leaders defer appends and followers wake their apply threads less often.
+ * interval and sends one frame per peer.
  */
 public final class CoreLoop implements CoreScheduler {
     private static final Logger LOG = Loggers.of(CoreLoop.class);
@@ -82,7 +81,7 @@ public final class CoreLoop implements CoreScheduler {
     private boolean isStepping;
 
     private final PeerConnections peers = new PeerConnections();
-    public final DueTurns due;
+    final DueTurns due = new DueTurns();
 
     /** The turn of each open replica. All loops of a host share one table. */
     private final Map<Long, GroupTurn> owners;
@@ -140,7 +139,6 @@ public final class CoreLoop implements CoreScheduler {
             HostLogMemory memory,
             @Nullable CoreLoop firstLoop,
             Function<CoreLoop, HostFailureDetector> failureDetector) {
-        this.due = new DueTurns(firstLoop == null ? null : firstLoop.due);
         this.logMemory = memory;
         this.cache = new EntryCacheLimiter(memory, this::post);
         this.budget = budget;

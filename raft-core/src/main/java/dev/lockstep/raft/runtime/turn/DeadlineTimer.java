@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * Wakes a replica at its earliest deadline. Deadlines usually move later; the existing timer then
  * fires early once and is set again. Confined to the core loop.
  */
-public final class DeadlineTimer extends GroupTurn.Task implements SharedTimers.Listener {
+public final class DeadlineTimer extends GroupTurn.Task {
     private final Runnable wake;
     private final CoreLoop loop;
     private long setNanos = Long.MAX_VALUE;
@@ -39,8 +39,7 @@ public final class DeadlineTimer extends GroupTurn.Task implements SharedTimers.
     }
 
     /** Schedules the wakeup, unless another deadline has replaced this one. */
-    @Override
-    public void reached(long deadlineNanos) {
+    void reached(long deadlineNanos) {
         if (deadlineNanos == setNanos) {
             run();
         }

@@ -4,19 +4,10 @@ import dev.lockstep.raft.runtime.loop.TaskLists;
 import dev.lockstep.raft.spi.Clock;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
-import org.jspecify.annotations.Nullable;
 
-/**
- * Runs the turns of a core loop's batch, and tells whether that loop is busy. Confined to it.
- *
- * <p>Each loop sees only its part of the host's writes, so the recent batches of the other loops
- * count too. Their first write does not, or a light load on many loops would look busy.
- */
+/** Runs the turns of a core loop's batch. Confined to that loop. */
 public final class DueTurns {
-    /**
-     * From this many writing groups in one batch, their messages and wake-ups are worth merging.
-     */
+    /** From this many writing groups in one batch, their turns are run together and prefetched. */
     public static final int MANY_GROUPS = 32;
 
     /** How long a batch with many writes counts, because small batches come between large ones. */
@@ -32,21 +23,6 @@ public final class DueTurns {
     private int writesInBatch;
     private long busyUntilNanos = Long.MIN_VALUE;
 
-    private final List<DueTurns> ofHost;
-    private long lastWriteNanos;
-
-    // The latest batch with several writes, for the other loops.
-    private volatile int furtherWrites;
-    private volatile long furtherUntilNanos = Long.MIN_VALUE;
-
-    /**
-     * Creates the turns of a loop, given those of the host's first loop unless this is the first.
-     */
-    DueTurns(@Nullable DueTurns first) {
-        ofHost = first == null ? new CopyOnWriteArrayList<>() : first.ofHost;
-        ofHost.add(this);
-    }
-
     void add(GroupTurn turn) {
         due.add(turn);
     }
@@ -56,27 +32,13 @@ public final class DueTurns {
     }
 
     void countWrite(long nowNanos) {
-        lastWriteNanos = nowNanos;
         if (++writesInBatch >= MANY_GROUPS) {
             busyUntilNanos = nowNanos + BUSY_NANOS;
         }
     }
 
-    private void countWithOtherLoops() {
-        furtherWrites = writesInBatch - 1;
-        furtherUntilNanos = lastWriteNanos + BUSY_NANOS;
-        int writes = 1;
-        for (int i = 0; i < ofHost.size() && writes < MANY_GROUPS; i++) {
-            DueTurns each = ofHost.get(i);
-            writes += lastWriteNanos < each.furtherUntilNanos ? each.furtherWrites : 0;
-        }
-        if (writes >= MANY_GROUPS) {
-            busyUntilNanos = furtherUntilNanos;
-        }
-    }
-
     /** Returns whether many groups have just written together. Heartbeats do not count. */
-    public boolean isBusy(long nowNanos) {
+    boolean isBusy(long nowNanos) {
         return nowNanos < busyUntilNanos;
     }
 
@@ -89,9 +51,6 @@ public final class DueTurns {
         }
         int count = due.size();
         due.clear();
-        if (writesInBatch > 1) {
-            countWithOtherLoops();
-        }
         writesInBatch = 0;
         return count;
     }

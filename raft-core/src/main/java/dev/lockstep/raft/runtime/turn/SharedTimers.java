@@ -12,19 +12,14 @@ import java.util.Map;
  */
 final class SharedTimers {
     private final CoreLoop loop;
-    private final Map<Long, List<Listener>> byDeadline = new HashMap<>();
-
-    /** Is told on the core loop of each deadline for which it was added. */
-    interface Listener {
-        void reached(long deadlineNanos);
-    }
+    private final Map<Long, List<DeadlineTimer>> byDeadline = new HashMap<>();
 
     SharedTimers(CoreLoop loop) {
         this.loop = loop;
     }
 
-    void add(long deadlineNanos, Listener timer) {
-        List<Listener> due = byDeadline.get(deadlineNanos);
+    void add(long deadlineNanos, DeadlineTimer timer) {
+        List<DeadlineTimer> due = byDeadline.get(deadlineNanos);
         if (due == null) {
             due = new ArrayList<>();
             byDeadline.put(deadlineNanos, due);
@@ -34,7 +29,7 @@ final class SharedTimers {
     }
 
     private void fire(long deadlineNanos) {
-        List<Listener> due = byDeadline.remove(deadlineNanos);
+        List<DeadlineTimer> due = byDeadline.remove(deadlineNanos);
         if (due != null) {
             due.forEach(timer -> timer.reached(deadlineNanos));
         }

@@ -64,8 +64,7 @@ class WorkingSetTest {
         unreached.addAll(WorkingSet.LEADING);
         unreached.removeAll(names(true));
 
-        // That timer exists only once a follower has trailed, which takes a network with delays.
-        assertThat(unreached).containsExactly(DeferralTimer.class.getSimpleName());
+        assertThat(unreached).isEmpty();
     }
 
     @Test

@@ -2,7 +2,6 @@ package dev.lockstep.raft.testkit.busy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
@@ -49,7 +48,6 @@ final class BusyCluster {
     static final long LATENCY_NANOS = 5 * MILLI;
 
     private static final long REQUEST_INTERVAL_NANOS = 40 * MILLI;
-    private static final long LEADER_INTERVAL_NANOS = 17 * MILLI;
 
     final VirtualTime time = new VirtualTime(11);
     final SimulatedNetwork network = new SimulatedNetwork(time, MessageCodec.BY_REFERENCE);
@@ -74,11 +72,6 @@ final class BusyCluster {
     }
 
     BusyCluster(RaftOptions options, boolean lendsLoop, Metrics metrics) throws IOException {
-        this(options, lendsLoop, metrics, 1);
-    }
-
-    BusyCluster(RaftOptions options, boolean lendsLoop, Metrics metrics, int coreLoops)
-            throws IOException {
         this.options = options;
         this.lendsLoop = lendsLoop;
         this.metrics = metrics;
@@ -91,13 +84,13 @@ final class BusyCluster {
         }
         for (int i = 0; i < 3; i++) {
             hosts.add(new Host(NodeId.of("n" + i)));
-            hosts.get(i).boot(coreLoops);
+            hosts.get(i).boot(1);
         }
         network.slow(node(2), node(0), 3 * MILLI);
         await(onAll(0, RaftGroup::awaitReady), 5_000 * MILLI);
         await(onLeaders(transferTo(0)), 1_000 * MILLI);
         await(onAll(0, RaftGroup::awaitReady), 1_000 * MILLI);
-        hosts.forEach(host -> host.turns = host.crowdedTurns = host.acknowledgements = 0);
+        hosts.forEach(host -> host.turns = host.crowdedTurns = 0);
     }
 
     private void sent(Envelope envelope) {
@@ -105,7 +98,6 @@ final class BusyCluster {
         for (Host host : hosts) {
             if (host.node.equals(envelope.from().node())) {
                 host.countTurn(envelope.group());
-                host.acknowledgements += envelope.message() instanceof AppendAccepted ? 1 : 0;
             }
         }
     }
@@ -161,14 +153,6 @@ final class BusyCluster {
         }
     }
 
-    /** Like {@link #load}, on host 0 only, with one write per group and round. */
-    void loadLeaders(long nanos) {
-        for (long passed = 0; passed < nanos; passed += LEADER_INTERVAL_NANOS) {
-            time.runFor(LEADER_INTERVAL_NANOS);
-            clients.forEach(client -> client.write(hosts.get(0)));
-        }
-    }
-
     /** Waits without load until every replica has applied the whole log of its group. */
     void awaitConvergence(long limitNanos) {
         BooleanSupplier converged = () -> clients.stream().allMatch(Client::hasConverged);
@@ -187,7 +171,6 @@ final class BusyCluster {
         int coreLoops;
         long turns;
         long crowdedTurns;
-        long acknowledgements;
 
         private final List<Counter> counters = new ArrayList<>();
         private final SimulatedDisk disk;
@@ -239,14 +222,6 @@ final class BusyCluster {
             }
         }
 
-        void pause() {
-            process.pause();
-        }
-
-        void resume() {
-            process.resume();
-        }
-
         void losePower() {
             process.kill();
             disk.losePower();
@@ -262,9 +237,12 @@ final class BusyCluster {
                 flushed.clear();
             }
             if (flushed.add(group)) {
-                turns++;
-                if (flushed.size() >= DueTurns.MANY_GROUPS) {
-                    crowdedTurns += flushed.size() == DueTurns.MANY_GROUPS ? flushed.size() : 1;
+                // A host with many loops sends small frames, so its peers' batches are small too.
+                if (hosts.stream().allMatch(host -> host.coreLoops == 1)) {
+                    turns++;
+                    if (flushed.size() >= DueTurns.MANY_GROUPS) {
+                        crowdedTurns += flushed.size() == DueTurns.MANY_GROUPS ? flushed.size() : 1;
+                    }
                 }
                 time.spend(turnNanos);
             }

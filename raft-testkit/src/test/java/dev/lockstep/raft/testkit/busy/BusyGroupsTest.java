@@ -29,10 +29,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Safety and liveness on crowded core loops, which let followers apply less often. All times are
- * simulated.
- */
+/** Safety and liveness on crowded core loops. All times are simulated. */
 @Tag("slow")
 @Isolated
 class BusyGroupsTest {
@@ -58,11 +55,9 @@ class BusyGroupsTest {
         assertThat(errors.all()).as("errors that a loop caught").isEmpty();
 
         for (Host host : cluster.hosts) {
-            if (host.coreLoops == 1) {
-                assertThat(host.crowdedTurns)
-                        .as("crowded turns on %s", host.node)
-                        .isGreaterThan(host.turns / 3);
-            }
+            assertThat(host.crowdedTurns)
+                    .as("crowded turns on %s", host.node)
+                    .isGreaterThan(host.turns / 3);
         }
         cluster.clients.forEach(Client::verifyHistory);
     }
