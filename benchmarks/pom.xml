@@ -13,7 +13,7 @@
     <artifactId>benchmarks</artifactId>
 
     <name>Lockstep benchmarks</name>
-    <description>JMH benchmarks of the core and the write-ahead log, and whole-cluster load.</description>
+    <description>Benchmarks of the transport's codec, state machines and whole services.</description>
 
     <properties>
         <maven.deploy.skip>true</maven.deploy.skip>
@@ -45,10 +45,6 @@
         <dependency>
             <groupId>dev.lockstep</groupId>
             <artifactId>raft-coordination</artifactId>
-        </dependency>
-        <dependency>
-            <groupId>dev.lockstep</groupId>
-            <artifactId>raft-shards</artifactId>
         </dependency>
         <dependency>
             <groupId>dev.lockstep</groupId>

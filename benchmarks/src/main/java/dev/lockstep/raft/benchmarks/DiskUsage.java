@@ -12,29 +12,9 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Tracks how far a directory grows. A file with several hard links counts once. */
+/** Lists and deletes the files of a directory. A file with several hard links counts once. */
 public final class DiskUsage {
-    private final Path directory;
-    private final long initialBytes;
-    private long peakBytes;
-
-    DiskUsage(Path directory) throws IOException {
-        this.directory = directory;
-        initialBytes = bytes(directory);
-        peakBytes = initialBytes;
-    }
-
-    void sample() throws IOException {
-        peakBytes = Math.max(peakBytes, bytes(directory));
-    }
-
-    long peakGrowthBytes() {
-        return peakBytes - initialBytes;
-    }
-
-    static long bytes(Path directory) throws IOException {
-        return files(directory).values().stream().mapToLong(Long::longValue).sum();
-    }
+    private DiskUsage() {}
 
     /** Deletes a directory with its contents, if it exists. */
     public static void delete(Path directory) throws IOException {

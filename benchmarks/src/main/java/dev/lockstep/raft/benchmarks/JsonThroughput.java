@@ -1,6 +1,7 @@
 package dev.lockstep.raft.benchmarks;
 
 import dev.lockstep.raft.admin.AdminServer;
+import dev.lockstep.raft.benchmarks.process.FreePorts;
 import dev.lockstep.raft.jackson.JsonCodecs;
 import dev.lockstep.raft.jackson.JsonStateMachine;
 import dev.lockstep.raft.model.Payload;
@@ -98,7 +99,7 @@ final class JsonThroughput {
 
     static void run(Path parent) throws IOException {
         Path directory = Files.createTempDirectory(Files.createDirectories(parent), "json");
-        List<String> peers = HostProcess.peers(3);
+        List<String> peers = FreePorts.peers(3);
         List<RaftHost> hosts = new ArrayList<>();
         try {
             for (int n = 1; n <= peers.size(); n++) {

@@ -1,4 +1,4 @@
-/** Benchmarks of the core, the codec, the write-ahead log and whole clusters. */
+/** Benchmarks of the transport's codec and of the JSON and RocksDB state machines. */
 @NullMarked
 package dev.lockstep.raft.benchmarks;
 

@@ -3,6 +3,7 @@ package dev.lockstep.raft.benchmarks;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.management.ThreadMXBean;
+import dev.lockstep.raft.benchmarks.process.FreePorts;
 import dev.lockstep.raft.benchmarks.process.RequestLoop;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Payload;
@@ -133,7 +134,7 @@ final class FootprintProbe implements RaftListener {
     }
 
     private void start(Path directory, RaftOptions options) throws IOException {
-        String[] peers = HostProcess.peers(HOSTS).toArray(String[]::new);
+        String[] peers = FreePorts.peers(HOSTS).toArray(String[]::new);
         for (int i = 1; i <= HOSTS; i++) {
             hosts.add(
                     RaftHost.builder()

@@ -5,13 +5,23 @@ import java.net.BindException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.IntStream;
 
 /** Finds loopback ports below the ephemeral range, where no outgoing connection can take them. */
 public final class FreePorts {
     private static final int ATTEMPTS = 100;
 
     private FreePorts() {}
+
+    /** Returns the addresses of hosts named n1, n2 and so on, in the form {@code n1=HOST:PORT}. */
+    public static List<String> peers(int count) throws IOException {
+        int first = range(count);
+        return IntStream.range(0, count)
+                .mapToObj(i -> "n" + (i + 1) + "=127.0.0.1:" + (first + i))
+                .toList();
+    }
 
     /** Returns the first of {@code count} consecutive ports that are free for TCP and UDP. */
     public static int range(int count) throws IOException {
