@@ -194,7 +194,7 @@ final class DeletionCompactor {
         // A file of level 0 spans many tables. Once it is split, the deletions have narrow ranges.
         if ((waitsForCheckpoints && files.isLinked(range, database.path()))
                 || !database.compact(files.keyInLevelZero(range))
-                || !database.compact(database.files().partsToCompact(range))) {
+                || !database.compact(database.files().joinedPartsToCompact(range))) {
             queueDiskCheck(LATER);
             return false;
         }

@@ -9,7 +9,9 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import java.util.function.ToLongFunction;
 import org.rocksdb.LevelMetaData;
 import org.rocksdb.RocksDB;
@@ -103,6 +105,23 @@ record StoredFiles(List<List<File>> levels) {
 
     /** Returns the parts of a range that have deletions, and that share no file to compact. */
     List<KeyRange> partsToCompact(KeyRange range) {
+        return split(range, KeyRange::touches);
+    }
+
+    /**
+     * Returns those parts, joined unless another file starts between them. The compaction of each
+     * range flushes the write buffer if they overlap, and then rewrites the top level once more.
+     */
+    List<KeyRange> joinedPartsToCompact(KeyRange range) {
+        return split(range, (part, next) -> !hasFileStartingBetween(part, next));
+    }
+
+    private boolean hasFileStartingBetween(KeyRange part, KeyRange next) {
+        KeyRange gap = new KeyRange(Objects.requireNonNull(part.to()), next.from());
+        return sum(file -> gap.contains(file.keys().from()) ? 1 : 0) > 0;
+    }
+
+    private List<KeyRange> split(KeyRange range, BiPredicate<KeyRange, KeyRange> joins) {
         List<File> input = toCompact(range);
         input.removeIf(file -> !file.overlaps(range));
         input.sort(Comparator.comparing(file -> file.keys().from(), Arrays::compareUnsigned));
@@ -111,7 +130,7 @@ record StoredFiles(List<List<File>> levels) {
             KeyRange next = file.keys().intersect(range);
             int last = parts.size() - 1;
             parts.add(
-                    last >= 0 && parts.get(last).touches(next)
+                    last >= 0 && joins.test(parts.get(last), next)
                             ? parts.remove(last).span(next)
                             : next);
         }

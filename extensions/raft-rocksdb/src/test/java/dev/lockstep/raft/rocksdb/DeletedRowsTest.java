@@ -71,6 +71,10 @@ class DeletedRowsTest {
                 .sum();
     }
 
+    private String log() throws IOException {
+        return Files.readString(root.resolve("db-0/LOG"), ISO_8859_1);
+    }
+
     private static void change(ScriptedMachine machine, int rows, ObjLongConsumer<Transaction> row)
             throws IOException {
         machine.run(tx -> LongStream.range(0, rows).forEach(id -> row.accept(tx, id)));
@@ -378,7 +382,8 @@ class DeletedRowsTest {
 
     @Test
     @Tag("slow")
-    void purgeOfAStoreWithSeveralLevelsIsCompactedInBoundedSteps() throws IOException {
+    void purgeOfAStoreWithSeveralLevelsIsCompactedInBoundedStepsWithFewFlushes()
+            throws IOException {
         int stepBytes = 1 << 20;
         RocksSettings small =
                 RocksSettings.defaults()
@@ -406,12 +411,23 @@ class DeletedRowsTest {
                     });
             machine.sync();
 
-            awaitBackgroundWork().until(() -> tableBytes() < 11_000_000);
+            ObjLongConsumer<Transaction> edit =
+                    (tx, id) -> tx.put(DOCUMENTS, 40 * id + 1, Payload.EMPTY);
+            int logged = log().length();
+            awaitBackgroundWork()
+                    .until(
+                            () -> {
+                                change(machine, 50, edit);
+                                return tableBytes() < 10_500_000;
+                            });
+            assertThat(log().substring(logged).lines())
+                    .filteredOn(line -> line.matches(".*\\[default].*flush table #\\d+: started"))
+                    .hasSizeLessThanOrEqualTo(3);
             machine.run(tx -> assertThat(tx.scan(DOCUMENTS)).hasSize(1_000));
         }
         assertThat(
                         Pattern.compile("\"input_data_size\": (\\d+)")
-                                .matcher(Files.readString(root.resolve("db-0/LOG"), ISO_8859_1))
+                                .matcher(log())
                                 .results()
                                 .map(found -> Long.parseLong(found.group(1))))
                 .isNotEmpty()
