@@ -60,7 +60,9 @@ final class DatabaseOptions implements AutoCloseable {
                         // Fixed, because other releases read the files.
                         .setFormatVersion(6);
         // Partitioned, so that a cache miss does not read a file's whole index or filter.
-        tables.setIndexType(IndexType.kTwoLevelIndexSearch).setPartitionFilters(true);
+        if (!"false".equals(tuning.get(TunableOptions.PARTITION_FILTERS))) {
+            tables.setIndexType(IndexType.kTwoLevelIndexSearch).setPartitionFilters(true);
+        }
         family = family(tuning, tables);
         tuning.remove("memtable_prefix_bloom_size_ratio"); // notes are read only at the start
         metadata = family(tuning, tables);

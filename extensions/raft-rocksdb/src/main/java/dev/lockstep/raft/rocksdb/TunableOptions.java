@@ -20,6 +20,9 @@ final class TunableOptions {
     /** An option of the table format, which RocksDB's Java API sets only through a method. */
     static final String BLOCK_SIZE = "block_size";
 
+    /** Another such option. It also decides whether indexes are partitioned. */
+    static final String PARTITION_FILTERS = "partition_filters";
+
     private static final Set<String> OF_DATABASE =
             Set.of(
                     "bytes_per_sync",
@@ -67,9 +70,14 @@ final class TunableOptions {
         Set<String> all = new TreeSet<>(OF_DATABASE);
         all.addAll(OF_FAMILY);
         all.add(BLOCK_SIZE);
+        all.add(PARTITION_FILTERS);
         if (!all.contains(name)) {
             throw new IllegalArgumentException(
                     "the RocksDB option '" + name + "' cannot be set; these can: " + all);
+        }
+        if (name.equals(PARTITION_FILTERS) && !value.matches("true|false")) {
+            throw new IllegalArgumentException(
+                    "the RocksDB option " + name + "=" + value + " must be true or false");
         }
         // RocksDB's parser would take what follows a semicolon for another option.
         boolean isWellFormed =

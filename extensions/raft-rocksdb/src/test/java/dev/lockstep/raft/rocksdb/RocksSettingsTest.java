@@ -1,5 +1,6 @@
 package dev.lockstep.raft.rocksdb;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -95,6 +96,21 @@ class RocksSettingsTest {
         }
     }
 
+    @Test
+    void storeReadsFilesWithWholeAndWithPartitionedFilters() throws IOException {
+        RocksSettings whole = HASHED.withOption("partition_filters", "false");
+        run("store", whole, put("a", "1"));
+        String log = Files.readString(root.resolve("store/db-0/LOG"), ISO_8859_1);
+        assertThat(log).contains("partition_filters: 0").doesNotContain("partition_filters: 1");
+
+        run("store", HASHED, put("b", "2"));
+
+        for (RocksSettings settings : List.of(whole, HASHED)) {
+            run("store", settings, tx -> assertThat(tx.get(Payload.of("a"))).isNotNull());
+            run("store", settings, tx -> assertThat(tx.get(Payload.of("b"))).isNotNull());
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"atomic_flush", "comparator", "compaction_style", "ttl", "wal_dir"})
     void optionThatCouldLoseRowsIsRefused(String name) {
@@ -147,6 +163,7 @@ class RocksSettingsTest {
         "compression, zip",
         "max_open_files, many",
         "block_size, 0",
+        "partition_filters, no",
         "rate_limiter_bytes_per_sec, 0",
         "rate_limiter_bytes_per_sec, 0.5G",
         "rate_limiter_bytes_per_sec, 12.5M",

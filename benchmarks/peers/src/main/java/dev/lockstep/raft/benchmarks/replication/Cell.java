@@ -30,10 +30,13 @@ record Cell(Suite suite, Load load, int groups, @Nullable StoreMode store) {
         if (store != null && store.isSlow() && !Files.exists(launcher.slowReads())) {
             return "the slow disk needs Linux and a C compiler";
         }
+        if (store == StoreMode.WHOLE && product.isRelease()) {
+            return "the adapter sets whole filters only in the working tree";
+        }
         if (store != null && product.isRelease()) {
             String needed =
                     switch (store) {
-                        case UPDATE, SLOW, ALONE, PUT -> "RocksStateMachine";
+                        case UPDATE, WHOLE, SLOW, ALONE, PUT -> "RocksStateMachine";
                         case UNHASHED -> "RocksSettings";
                         case CACHED -> "RowCache";
                     };

@@ -28,7 +28,7 @@ class LockstepStore extends RocksStateMachine<Payload, Payload, Payload> {
 
     private static RocksMemory memory(StoreMode mode) {
         return switch (mode) {
-            case UPDATE -> RocksMemory.ofBytes(PEER_MEMORY_BYTES);
+            case UPDATE, WHOLE -> RocksMemory.ofBytes(PEER_MEMORY_BYTES);
             case CACHED ->
                     RocksMemory.ofBytes(PEER_MEMORY_BYTES / 2).withRowCache(PEER_MEMORY_BYTES / 2);
             case SLOW, ALONE -> RocksMemory.ofBytes((16 + 2 * 8) << 20);
@@ -36,17 +36,18 @@ class LockstepStore extends RocksStateMachine<Payload, Payload, Payload> {
         };
     }
 
-    /** Keeps no hash of the rows. Lockstep 0.5 lacks the setting, and never runs this. */
-    private LockstepStore(Path directory, Counter counter) {
-        super(RAW, directory, RocksSettings.defaults().withoutRowHash());
+    /** Lockstep 0.5 has no settings, and never runs this. */
+    private LockstepStore(Path directory, Counter counter, StoreMode mode, RocksSettings settings) {
+        super(RAW, directory, settings.withMemory(memory(mode)));
         this.counter = counter;
-        readsOldValue = false;
+        readsOldValue = mode.reads();
     }
 
     /** Hides this class from the caller, which also runs on releases without the module. */
     static StateMachine create(Path directory, Counter counter, StoreMode mode) {
         if (mode == StoreMode.UNHASHED) {
-            return new LockstepStore(directory, counter);
+            return new LockstepStore(
+                    directory, counter, mode, RocksSettings.defaults().withoutRowHash());
         }
         return RocksStateMachine.class.getResource("ExpectedRows.class") == null
                 ? new LockstepStore(directory, counter, mode)
@@ -56,7 +57,13 @@ class LockstepStore extends RocksStateMachine<Payload, Payload, Payload> {
     /** Names its rows, which releases before 0.9 cannot. */
     private static final class Hinting extends LockstepStore {
         private Hinting(Path directory, Counter counter, StoreMode mode) {
-            super(directory, counter, mode);
+            super(directory, counter, mode, settings(mode));
+        }
+
+        private static RocksSettings settings(StoreMode mode) {
+            return mode == StoreMode.WHOLE
+                    ? RocksSettings.defaults().withOption("partition_filters", "false")
+                    : RocksSettings.defaults();
         }
 
         static LockstepStore createHinting(Path directory, Counter counter, StoreMode mode) {

@@ -8,6 +8,8 @@ public enum StoreMode {
     UPDATE,
     /** Like {@link #UPDATE}, but Lockstep spends half of the same memory on a cache of rows. */
     CACHED,
+    /** Like {@link #UPDATE}, but Lockstep does not partition its filters and indexes. */
+    WHOLE,
     /** Like {@link #UPDATE}, with a cache for a tenth of the rows, on a disk that reads slowly. */
     SLOW,
     /** Like {@link #SLOW}, on one node, which then has the machine's CPUs to itself. */
@@ -19,7 +21,7 @@ public enum StoreMode {
 
     /** Returns whether commands read, so that both systems' databases are tuned for reads. */
     public boolean reads() {
-        return this == UPDATE || this == CACHED || isSlow();
+        return this == UPDATE || this == CACHED || this == WHOLE || isSlow();
     }
 
     /** Returns whether the store is larger than its cache, and on a slow disk. */
