@@ -29,7 +29,10 @@ enum DeletionLoad {
         }
     },
 
-    /** The oldest nine tenths of all documents of 10 KB are replaced by small receipts. */
+    /**
+     * The oldest nine tenths of all documents of 10 KB are replaced by small receipts. Random
+     * documents are written during the rewrite.
+     */
     PURGE {
         @Override
         void run(DeletionWorker store, long bytes) throws IOException {
@@ -43,6 +46,7 @@ enum DeletionLoad {
                         tx.delete(ITEMS, id);
                         store.put(tx, RECEIPTS, id, Long.BYTES);
                     });
+            store.syncAndKeepWriting((tx, id) -> store.putRandom(tx, ITEMS, documents, 1_000));
             store.scanAtRest(ITEMS, 100);
         }
     },

@@ -153,6 +153,15 @@ public final class DeletionWorker {
         }
     }
 
+    /** Syncs, and makes a change every 10 ms for 3 s, beside the compactions that follow. */
+    void syncAndKeepWriting(ObjLongConsumer<Transaction> change) throws IOException {
+        store.sync();
+        for (int id = 0; id < 300; id++) {
+            commit(id, id + 1, change);
+            LockSupport.parkNanos(10_000_000);
+        }
+    }
+
     private void commit(long from, long to, ObjLongConsumer<Transaction> change)
             throws IOException {
         store.command =
