@@ -50,6 +50,14 @@ final class Cluster implements AutoCloseable {
     /** Starts the nodes and returns the leader. */
     ChildJvm start(Launcher launcher, Product product, Topology topology)
             throws IOException, InterruptedException {
+        launch(launcher, product, topology);
+        spreadLeaders();
+        return awaitLeader();
+    }
+
+    /** Starts the nodes, without waiting for a leader. */
+    void launch(Launcher launcher, Product product, Topology topology)
+            throws IOException, InterruptedException {
         directory = launcher.newDirectory(product.toString());
         int size = topology.nodes();
         groups = topology.groups();
@@ -79,8 +87,6 @@ final class Cluster implements AutoCloseable {
         for (ChildJvm node : nodes) {
             awaitReady(node);
         }
-        spreadLeaders();
-        return awaitLeader();
     }
 
     /** Starts the delay on the nodes that have {@link Launcher#slowReads}. */

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.benchmarks.replication;
 
+import dev.lockstep.raft.benchmarks.process.ChildJvm;
 import dev.lockstep.raft.benchmarks.replication.adapter.Product;
 import dev.lockstep.raft.benchmarks.replication.load.Load;
 import dev.lockstep.raft.benchmarks.replication.load.Measurement;
@@ -14,7 +15,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Measures a new cluster from its first write, while the JIT compilers are still busy.
+ * Measures a new cluster until its first write, and from then on, while the JIT compilers are still
+ * busy.
  *
  * <p>To see compilations, deoptimizations and class loading, add {@code
  * --jvm=-XX:StartFlightRecording=settings=profile,duration=30s,filename=start.jfr}. Each node
@@ -23,6 +25,25 @@ import java.util.Map;
  * @param marks the seconds of load after which to report everything since the first write
  */
 record ColdStart(Launcher launcher, Report report, List<Integer> marks) {
+    private static final Scenario LAUNCH = new Scenario("start", "launch to first write");
+
+    /** Uses a cluster of its own, because the followers' probes would disturb a later load. */
+    void untilFirstWrite(Product product, int round) throws InterruptedException {
+        try (Cluster cluster = new Cluster()) {
+            long launchMillis = System.currentTimeMillis();
+            cluster.launch(launcher, product, Suite.START.topology(1, null));
+            for (ChildJvm node : cluster.nodes()) {
+                Cluster.ask(node, Worker.Action.START_PROBE, Boolean.class);
+            }
+            double millis = (double) (Failover.awaitCommit(cluster.nodes()) - launchMillis);
+            double cpu = cluster.cpuTime().total().toNanos() / 1e6 / cluster.nodes().size();
+            var values = Map.of(Metric.START_CPU, cpu, Metric.START_TIME, millis);
+            report.add(LAUNCH, product.toString(), Sample.measured(round, values));
+        } catch (IOException e) {
+            report.add(LAUNCH, product.toString(), Sample.failed(round, e));
+        }
+    }
+
     void run(Product product, Load load, int round) throws InterruptedException {
         int reached = 0;
         try (Cluster cluster = new Cluster()) {

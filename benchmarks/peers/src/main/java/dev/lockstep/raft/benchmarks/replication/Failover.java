@@ -75,13 +75,13 @@ record Failover(Launcher launcher, Report report, Duration warmUp) {
         return committedMillis - killedMillis;
     }
 
-    private static long awaitCommit(List<ChildJvm> followers)
-            throws IOException, InterruptedException {
+    /** Returns the wall-clock time at which the probe of one of the nodes first committed. */
+    static long awaitCommit(List<ChildJvm> nodes) throws IOException, InterruptedException {
         long deadlineNanos = Cluster.deadlineNanos();
         while (true) {
             Cluster.pause(deadlineNanos, "no new leader has committed a write");
-            for (ChildJvm follower : followers) {
-                long millis = Cluster.ask(follower, Worker.Action.PROBE_RESULT, Long.class);
+            for (ChildJvm node : nodes) {
+                long millis = Cluster.ask(node, Worker.Action.PROBE_RESULT, Long.class);
                 if (millis != 0) {
                     return millis;
                 }

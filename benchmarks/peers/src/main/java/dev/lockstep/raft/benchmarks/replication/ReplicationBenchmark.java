@@ -180,6 +180,9 @@ public final class ReplicationBenchmark implements Callable<Integer> {
             throws InterruptedException {
         if (plan.suites.contains(Suite.START)) {
             ColdStart start = new ColdStart(launcher, report, plan.startMarks);
+            for (Product product : order) {
+                start.untilFirstWrite(product, round);
+            }
             for (Load load : plan.startCells) {
                 for (Product product : order) {
                     start.run(product, load, round);

@@ -24,6 +24,8 @@ public enum Metric {
     JIT("JIT %", "Percent of the CPU time in JIT compiler threads"),
     OTHERS("others %", "Percent of the machine used by the resting clusters"),
     DOWNTIME("downtime ms", "Downtime in ms"),
+    START_CPU("CPU ms", "CPU per node from launch to the first write in ms"),
+    START_TIME("time ms", "Time from launch to the first write in ms"),
     ERRORS("errors", "Failed operations, including unknown outcomes");
 
     private final String heading;

@@ -19,6 +19,8 @@ record Summary(List<Table> tables) {
                                 Metric.ALLOCATION,
                                 Metric.ERRORS,
                                 Metric.JIT,
+                                Metric.START_CPU,
+                                Metric.START_TIME,
                                 Metric.DOWNTIME))
                 .forEach(metric -> text.append(bySystem(metric)));
         String notes =
