@@ -60,6 +60,7 @@ public final class CoordinationBenchmark implements Callable<Integer> {
                     "-Xmx512m",
                     "-XX:+UseG1GC",
                     "-XX:+AlwaysPreTouch",
+                    "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
                     "-XX:-UseDynamicNumberOfCompilerThreads",
                     "--add-modules=java.se",
                     "--add-exports=java.base/jdk.internal.ref=ALL-UNNAMED",
