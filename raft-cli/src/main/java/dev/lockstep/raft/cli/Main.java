@@ -41,6 +41,8 @@ public final class Main {
      * Runs a command, then exits the JVM with one of the codes that {@code lockstep help} lists.
      */
     public static void main(String[] arguments) {
+        // Netty's buffer events would initialize Flight Recorder in every start.
+        System.getProperties().putIfAbsent("io.netty.jfr.enabled", "false");
         configureLogging(arguments.length > 0 && arguments[0].equals("witness"));
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);

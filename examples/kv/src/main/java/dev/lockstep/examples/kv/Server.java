@@ -102,6 +102,8 @@ public final class Server implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
 
     public static void main(String[] args) {
+        // Netty's buffer events would initialize Flight Recorder in every start.
+        System.getProperties().putIfAbsent("io.netty.jfr.enabled", "false");
         Runtime runtime = Runtime.getRuntime();
         try {
             runtime.exit(run(new PrintWriter(System.err, true, Charset.defaultCharset()), args));
