@@ -106,6 +106,15 @@ public final class Applier {
     /** The commands that have reached the state machine since the clock was last read. */
     private int untimedCommands;
 
+    /** When the clock was last read in the running batch. */
+    private long timedNanos;
+
+    /** How many consecutive entries or runs of the running batch have been fast. */
+    private int fastEntries;
+
+    /** The position in the running batch at which the latest run ends, or -1. */
+    private int runEnd;
+
     /** Set after a failure. The state machine is not called again. */
     private volatile boolean stopped;
 
@@ -281,78 +290,99 @@ public final class Applier {
     private void applyEntries(Batch batch, long startNanos) {
         List<Entry> entries = batch.entries;
         int from = batch.current;
-        long first = entries.get(0).index() + from;
-        boolean resumes = waitsForSpace;
-        waitsForSpace = false;
-        if (resumes && from > 0 && !stopped) {
-            long unusedNanos = commit(entries.get(from - 1), startNanos);
-        }
-        if (stopped || waitsForSpace) {
+        if (!begin(batch, startNanos)) {
             return;
         }
-        if (nextIndex != 0 && first != nextIndex) {
-            throw new IllegalStateException(
-                    "received entry " + first + ", but expected entry " + nextIndex);
-        }
-        long timedNanos = startNanos;
-        int fastEntries = 0;
-        int runEnd = -1;
         for (int i = from; i < entries.size() && !stopped; i = ++batch.current) {
-            Entry entry = entries.get(i);
             Proposal proposal = batch.waiting.length == 0 ? null : batch.waiting[i];
-            boolean pauses =
-                    proposal != null
-                            && load.resultSize().bytes() > 0
-                            && pacer.shouldPause(proposal.completion.receiver());
-            if (held != null && i > from && (pauses || held.isFull() || isBatchFull())) {
-                timedNanos = commit(entries.get(i - 1), timedNanos);
-            }
-            if (stopped || waitsForSpace) {
+            if (!prepare(batch, proposal, i > from) || !applyEntry(batch, proposal)) {
                 return;
             }
-            if (pauses) {
-                pacer.pause();
-                batch.paused = true;
-                return;
-            }
-            if (i > runEnd && fastEntries >= RUN_ENTRIES && mayStartRun()) {
-                runEnd = Math.min(i + RUN_ENTRIES, entries.size()) - 1;
-                Proposal.releaseBytes(batch.waiting, i, runEnd + 1);
-            }
-            if (durable != null) {
-                durable.announce(entries, i);
-            }
-            Payload result = runEntry(entry, batch);
-            if (waitsForSpace) {
-                return;
-            }
-            if (batch.encoder != null) {
-                result = proposal == null ? null : encode(entry, proposal, batch.encoder);
-                batch.encoder = null;
-            }
-            if (result != null) {
-                complete(entry, proposal, result);
-            }
-            if (i >= runEnd) {
-                long endNanos = recordCost(timedNanos);
-                fastEntries = endNanos - timedNanos < FAST_NANOS ? fastEntries + 1 : 0;
-                timedNanos = endNanos;
-            }
-            nextIndex = entry.index() + 1;
-            load.reached(entry.index());
-            appliedIndex = stopped ? appliedIndex : Math.max(appliedIndex, entry.index());
         }
         Entry last = entries.get(entries.size() - 1);
         if (!stopped) {
             timedNanos = commit(last, timedNanos);
         }
-        if (!stopped && !waitsForSpace) {
+        if (mayContinue()) {
             report(last, timedNanos);
         }
     }
 
-    private boolean isBatchFull() {
-        return durable != null && durable.isBatchFull();
+    private boolean mayContinue() {
+        return !stopped && !waitsForSpace;
+    }
+
+    /** Starts a batch, or resumes it after a pause. Returns false if no entry may run. */
+    private boolean begin(Batch batch, long startNanos) {
+        boolean resumes = waitsForSpace;
+        waitsForSpace = false;
+        if (resumes && batch.current > 0 && !stopped) {
+            long unusedNanos = commit(batch.entries.get(batch.current - 1), startNanos);
+        }
+        if (!mayContinue()) {
+            return false;
+        }
+        long first = batch.entries.get(0).index() + batch.current;
+        if (nextIndex != 0 && first != nextIndex) {
+            throw new IllegalStateException(
+                    "received entry " + first + ", but expected entry " + nextIndex);
+        }
+        timedNanos = startNanos;
+        fastEntries = 0;
+        runEnd = -1;
+        return true;
+    }
+
+    /** Commits and pauses as needed before the current entry. Returns false if it may not run. */
+    private boolean prepare(Batch batch, @Nullable Proposal proposal, boolean followsEntry) {
+        boolean pauses =
+                proposal != null
+                        && load.resultSize().bytes() > 0
+                        && pacer.shouldPause(proposal.completion.receiver());
+        if (followsEntry && isCommitDue(pauses)) {
+            timedNanos = commit(batch.entries.get(batch.current - 1), timedNanos);
+        }
+        if (!mayContinue()) {
+            return false;
+        }
+        if (pauses) {
+            pacer.pause();
+            batch.paused = true;
+        }
+        return !pauses;
+    }
+
+    private boolean isCommitDue(boolean pauses) {
+        return durable != null
+                && held != null
+                && (pauses || held.isFull() || durable.isBatchFull());
+    }
+
+    /** Applies and completes the current entry. Returns false if it must wait for space. */
+    private boolean applyEntry(Batch batch, @Nullable Proposal proposal) {
+        Entry entry = batch.entries.get(batch.current);
+        startRunIfFast(batch);
+        if (durable != null) {
+            durable.announce(batch.entries, batch.current);
+        }
+        Payload result = runEntry(entry, batch);
+        if (waitsForSpace) {
+            return false;
+        }
+        if (batch.encoder != null) {
+            result = proposal == null ? null : encode(entry, proposal, batch.encoder);
+            batch.encoder = null;
+        }
+        if (result != null) {
+            complete(entry, proposal, result);
+        }
+        if (batch.current >= runEnd) {
+            recordCost();
+        }
+        nextIndex = entry.index() + 1;
+        load.reached(entry.index());
+        appliedIndex = stopped ? appliedIndex : Math.max(appliedIndex, entry.index());
+        return true;
     }
 
     /** Pauses the batch and returns true, if the failed call can be repeated later. */
@@ -383,9 +413,13 @@ public final class Applier {
         }
     }
 
-    /** Returns whether neither a commit nor a pause is likely to interrupt a run of entries. */
-    private boolean mayStartRun() {
-        return durable == null && load.resultSize().bytes() == 0;
+    /** Starts a run after enough fast entries, unless a commit or a pause may interrupt it. */
+    private void startRunIfFast(Batch batch) {
+        boolean isDue = batch.current > runEnd && fastEntries >= RUN_ENTRIES;
+        if (isDue && durable == null && load.resultSize().bytes() == 0) {
+            runEnd = Math.min(batch.current + RUN_ENTRIES, batch.entries.size()) - 1;
+            Proposal.releaseBytes(batch.waiting, batch.current, runEnd + 1);
+        }
     }
 
     /** Returns the entry's result, or null if it has none or the state machine has thrown. */
@@ -516,16 +550,17 @@ public final class Applier {
         }
     }
 
-    /** Records the time of the untimed entries, with their callbacks, and returns the time. */
-    private long recordCost(long startNanos) {
+    /** Records the time of the untimed entries, with their callbacks. */
+    private void recordCost() {
         long now = clock.nanoTime();
         if (untimedCommands > 0) {
-            load.applied(now - startNanos, untimedCommands, now);
+            load.applied(now - timedNanos, untimedCommands, now);
             untimedCommands = 0;
         } else {
             load.progressed(now);
         }
-        return now;
+        fastEntries = now - timedNanos < FAST_NANOS ? fastEntries + 1 : 0;
+        timedNanos = now;
     }
 
     /** Commits a durable state machine, runs the held completions, and returns when that ended. */
