@@ -2,8 +2,8 @@ package dev.lockstep.raft.runtime;
 
 import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.LeaderBalance;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
-import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.runtime.apply.SessionMemory;
 import dev.lockstep.raft.runtime.balance.HostDrain;
 import dev.lockstep.raft.runtime.balance.LeaderBalancer;
@@ -58,6 +58,7 @@ import dev.lockstep.raft.spi.Workers;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -100,6 +101,14 @@ public final class HostRuntime {
     private final RaftMetrics metrics;
     private final OptionChanger optionChanger;
     private final MemoryBudget memory;
+    private final RaftListener listener;
+    private final PluginCheck plugins;
+    private final WitnessCheck witnessCheck;
+    private final UnlistedHosts unlisted;
+    private final Refusals refusals;
+    private final CapabilityTable capabilities;
+    private final GroupCommitWriter writer;
+    private final Map<Long, GroupHandle> open = new ConcurrentHashMap<>();
     private final ResourceReports resources = new ResourceReports();
     private final Callbacks callbacks;
     private final CoreLoops hostLoops;
@@ -163,101 +172,67 @@ public final class HostRuntime {
     public static HostRuntime start(Parts parts) throws IOException {
         StartupRollback rollback = new StartupRollback(parts.workers());
         try {
-            HostRuntime started = new HostRuntime(parts, rollback);
+            HostRuntime runtime = new HostRuntime(parts, rollback);
+            runtime.startCoreLoops(parts.peers(), rollback);
+            runtime.startWatchdog(parts.stallTimeout(), rollback);
             rollback.commit();
-            return started;
+            return runtime;
         } catch (IOException | RuntimeException | Error e) {
             rollback.rollBack(e);
             throw e;
         }
     }
 
-    private HostRuntime(Parts parts, StartupRollback rollback) throws IOException {
+    /** Creates the components. No message arrives and no core loop runs yet. */
+    private HostRuntime(Parts parts, Workers workers) {
+        this.workers = workers;
         store = parts.store();
         transport = parts.transport();
-        workers = rollback;
         clock = parts.clock();
         memory = parts.memory();
-        PluginCheck plugins = new PluginCheck(store.identity().node());
-        RecentErrors errors = new RecentErrors(clock);
         metrics = GuardedMetrics.of(parts.metrics());
-        List<RaftListener> listeners = new ArrayList<>(List.of(errors, parts.listener()));
-        WitnessCheck witnessCheck = new WitnessCheck(parts.witnesses(), store.identity().node());
-        listeners.add(witnessCheck);
-        Map<Long, GroupHandle> open = new ConcurrentHashMap<>();
-        boolean hasGroups = !store.replicas().isEmpty();
-        listeners.add(new RoleQueries(store.identity(), open, this::firstLoop, hasGroups));
-        UnlistedHosts unlisted =
+        HostIdentity self = store.identity();
+        NodeId node = self.node();
+        plugins = new PluginCheck(node);
+        refusals = new Refusals(clock);
+        witnessCheck = new WitnessCheck(parts.witnesses(), node);
+        unlisted =
                 new UnlistedHosts(
-                        store.identity().node(),
+                        node,
                         parts.peers(),
                         transport,
                         this::lookUp,
                         nodes -> attributes().advertiseUnresolved(nodes));
-        listeners.add(unlisted);
-        if (metrics != RaftMetrics.NONE) {
-            listeners.add(new MetricsListener(store.identity().node(), metrics));
-        }
-        Supplier<FlightRecorder.Span> spans = FlightRecorder::noSync;
-        if (FlightRecorder.isAvailable()) {
-            FlightRecorder recorder = new FlightRecorder(store.identity().node());
-            listeners.add(recorder);
-            spans = recorder::syncBegins;
-        }
-        RaftListener listener = new GuardedListener(List.copyOf(listeners), new Object());
-        RaftOptions options = parts.options().host();
+        RecentErrors errors = new RecentErrors(clock);
+        FlightRecorder flight = FlightRecorder.isAvailable() ? new FlightRecorder(node) : null;
+        listener = newListener(parts.listener(), errors, flight);
         // Request IDs must differ between hosts and between restarts, even with the same seed.
-        HostIdentity self = store.identity();
         SplittableRandom random =
                 new SplittableRandom(
                         parts.seed() ^ self.incarnation().hashCode() ^ self.bootNonce());
-        hostLoops =
-                new CoreLoops(
-                        self,
-                        transport,
-                        clock,
-                        options,
-                        listener,
-                        metrics,
-                        memory,
-                        open::get,
-                        parts.coreLoops(),
-                        random.nextLong());
-        Workers guarded = name -> failStop.guard(workers.loop(name));
-        logLoop = guarded.loop("log");
-        readLoop = guarded.loop("read");
-        snapshotLoops =
-                new SerialPool(
-                        SNAPSHOT_LOOPS, i -> failStop.observe(workers.loop("snapshot-" + i)));
-        hostLoops.first().snapshotTurns().onStuck(snapshotLoops::widen);
-        hostLoops.first().hashTurns().onStuck(snapshotLoops::widen);
-        receiveLoop = guarded.loop("receive");
-        completionLoop = failStop.observe(workers.loop("end"));
-        Executor application = parts.callbacks();
-        callbacks =
-                new Callbacks(
-                        completionLoop::execute,
-                        application == null
-                                ? null
-                                : new ApplicationExecutor(
-                                        application, this::startFallbackLoop, clock, failStop),
-                        failStop,
-                        memory);
-        queryLoops =
-                new QueryLoops(name -> failStop.observe(workers.loop(name)), parts.applyLoops());
-        applyLoops = new ApplyLoops(guarded, parts.applyLoops(), queryLoops, clock);
+
+        hostLoops = newCoreLoops(parts, random.nextLong());
+        CoreLoop first = hostLoops.first();
+        logLoop = guardedLoop("log");
+        readLoop = guardedLoop("read");
+        snapshotLoops = new SerialPool(SNAPSHOT_LOOPS, i -> observedLoop("snapshot-" + i));
+        first.snapshotTurns().onStuck(snapshotLoops::widen);
+        first.hashTurns().onStuck(snapshotLoops::widen);
+        receiveLoop = guardedLoop("receive");
+        completionLoop = observedLoop("end");
+        callbacks = newCallbacks(parts.callbacks());
+        queryLoops = new QueryLoops(this::observedLoop, parts.applyLoops());
+        applyLoops = new ApplyLoops(this::guardedLoop, parts.applyLoops(), queryLoops, clock);
         placement = new LoopPlacement(hostLoops.replicas(), applyLoops, snapshotLoops);
+
         LogEventRouter logEvents = new LogEventRouter(hostLoops, store, listener);
-        GroupCommitWriter writer =
+        long timeoutNanos = parts.options().host().electionTimeout().toNanos();
+        Supplier<FlightRecorder.Span> spans =
+                flight == null ? FlightRecorder::noSync : flight::syncBegins;
+        writer =
                 new GroupCommitWriter(
-                        store,
-                        logLoop,
-                        clock,
-                        options.electionTimeout().toNanos(),
-                        logEvents,
-                        metrics,
-                        spans);
-        CapabilityTable capabilities = new CapabilityTable(self.node());
+                        store, logLoop, clock, timeoutNanos, logEvents, metrics, spans);
+        capabilities = new CapabilityTable(node);
         CapabilityRecorder recorder = new CapabilityRecorder(capabilities, store, logLoop, clock);
         recorder.load();
         if (workers.canStall()) {
@@ -265,121 +240,169 @@ public final class HostRuntime {
         } else {
             plugins.examine(store); // a simulation has one thread
         }
-        attributes =
-                new AttributeExchange(
-                        hostLoops.first(), self, parts.attributes(), capabilities, recorder);
+        attributes = new AttributeExchange(first, self, parts.attributes(), capabilities, recorder);
+
+        Collection<GroupHandle> all = open.values();
         SessionMemory sessions = new SessionMemory(memory::limitBytes, capabilities::capabilities);
-        groups =
-                new HostGroups(
-                        open,
-                        parts.peers().nodes(),
-                        new FounderCheck(
-                                parts.peers().nodes(),
-                                store,
-                                unlisted,
-                                () -> firstLoop().peers().connected(),
-                                capabilities::hasSeen),
-                        parts.options(),
-                        random,
-                        callbacks,
-                        store,
-                        writer,
-                        hostLoops.first(),
-                        logLoop,
-                        receiveLoop,
-                        placement,
-                        attributes,
-                        new GroupOpener(
-                                new Replica.Host(
-                                        store,
-                                        readLoop,
-                                        receiveLoop,
-                                        sessions,
-                                        parts.options().autopilot(),
-                                        capabilities::zone,
-                                        capabilities,
-                                        unlisted::dialIfResolved),
-                                writer,
-                                logLoop,
-                                clock,
-                                listener,
-                                parts.options()::applyChanges));
+        groups = newGroups(parts, sessions, random);
+        GroupNames names = new GroupNames(first, self, open);
         witnesses =
                 new WitnessGroups(
-                        parts.witnesses(),
-                        self.node(),
-                        witnessCheck,
-                        groups,
-                        open,
-                        hostLoops.first(),
-                        new GroupNames(hostLoops.first(), self, open));
-        census = new GroupCensus(hostLoops.first(), store, parts.peers().nodes(), open.values());
-        resources.add(
-                new StoredResources(
-                        store, sessions, hostLoops.first().snapshotTurns(), open.values()));
+                        parts.witnesses(), node, witnessCheck, groups, open, first, names);
+        census = new GroupCensus(first, store, parts.peers().nodes(), all);
+        resources.add(new StoredResources(store, sessions, first.snapshotTurns(), all));
+        Runnable unusedRemoval = resources.add(() -> MemoryReport.of(memory, all));
         optionChanger =
                 new OptionChanger(
                         parts.options(),
-                        open.values(),
+                        all,
                         memory,
                         store.snapshots(),
-                        hostLoops.first().failureDetector(),
+                        first.failureDetector(),
                         attributes);
-        Runnable unusedRemoval = resources.add(() -> MemoryReport.of(memory, open.values()));
-        drain = new HostDrain(self.node(), hostLoops.all(), open.values(), callbacks);
-        Refusals refusals = new Refusals(clock);
-        transport.start(
-                store.identity(),
-                parts.peers(),
-                new GuardedReceiver(
-                        new TransportReceiver(
-                                hostLoops,
-                                attributes,
-                                witnesses,
-                                census,
-                                store,
-                                writer.faults(),
-                                memory,
-                                refusals,
-                                listener,
-                                // A simulated network has no handshake.
-                                workers.canStall() ? plugins::bootCheckSkipped : () -> {}),
-                        failStop));
+        drain = new HostDrain(node, hostLoops.all(), all, callbacks);
+        watch = new LoopWatch(clock, parts.stallTimeout(), listener);
+        inspector = newInspector(logEvents, errors);
+        findings = newFindings();
+        Runnable unusedSource = findings.addSource(plugins::findings);
+    }
+
+    private RaftListener newListener(
+            RaftListener application, RecentErrors errors, @Nullable FlightRecorder flight) {
+        boolean hasGroups = !store.replicas().isEmpty();
+        RoleQueries roles = new RoleQueries(identity(), open, this::firstLoop, hasGroups);
+        List<RaftListener> all =
+                new ArrayList<>(List.of(errors, application, witnessCheck, roles, unlisted));
+        if (metrics != RaftMetrics.NONE) {
+            all.add(new MetricsListener(identity().node(), metrics));
+        }
+        if (flight != null) {
+            all.add(flight);
+        }
+        return new GuardedListener(List.copyOf(all), new Object());
+    }
+
+    private CoreLoops newCoreLoops(Parts parts, long seed) {
+        return new CoreLoops(
+                identity(),
+                transport,
+                clock,
+                parts.options().host(),
+                listener,
+                metrics,
+                memory,
+                open::get,
+                parts.coreLoops(),
+                seed);
+    }
+
+    private EventLoop guardedLoop(String name) {
+        return failStop.guard(workers.loop(name));
+    }
+
+    private EventLoop observedLoop(String name) {
+        return failStop.observe(workers.loop(name));
+    }
+
+    private Callbacks newCallbacks(@Nullable Executor application) {
+        ApplicationExecutor executor =
+                application == null
+                        ? null
+                        : new ApplicationExecutor(
+                                application, this::startFallbackLoop, clock, failStop);
+        return new Callbacks(completionLoop::execute, executor, failStop, memory);
+    }
+
+    private HostGroups newGroups(Parts parts, SessionMemory sessions, SplittableRandom random) {
+        GroupOptions options = parts.options();
+        Replica.Host host =
+                new Replica.Host(
+                        store,
+                        readLoop,
+                        receiveLoop,
+                        sessions,
+                        options.autopilot(),
+                        capabilities::zone,
+                        capabilities,
+                        unlisted::dialIfResolved);
+        return new HostGroups(
+                open,
+                parts.peers().nodes(),
+                new FounderCheck(
+                        parts.peers().nodes(),
+                        store,
+                        unlisted,
+                        () -> firstLoop().peers().connected(),
+                        capabilities::hasSeen),
+                options,
+                random,
+                callbacks,
+                store,
+                writer,
+                firstLoop(),
+                logLoop,
+                receiveLoop,
+                placement,
+                attributes,
+                new GroupOpener(host, writer, logLoop, clock, listener, options::applyChanges));
+    }
+
+    private HostInspector newInspector(LogEventRouter logEvents, RecentErrors errors) {
+        return new HostInspector(
+                identity().node(),
+                hostLoops,
+                logEvents,
+                writer,
+                errors,
+                watch,
+                failStop,
+                witnessCheck,
+                open.values(),
+                () -> shutdown);
+    }
+
+    private HostFindings newFindings() {
+        return new HostFindings(
+                store,
+                transport,
+                clock,
+                inspector,
+                optionChanger,
+                refusals,
+                capabilities,
+                witnessCheck,
+                unlisted::lookUpMembers);
+    }
+
+    /** Starts the transport first, because it may lend its loop. */
+    private void startCoreLoops(Peers peers, StartupRollback rollback) throws IOException {
+        TransportReceiver receiver =
+                new TransportReceiver(
+                        hostLoops,
+                        attributes,
+                        witnesses,
+                        census,
+                        store,
+                        writer.faults(),
+                        memory,
+                        refusals,
+                        listener,
+                        // A simulated network has no handshake.
+                        workers.canStall() ? plugins::bootCheckSkipped : () -> {});
+        transport.start(identity(), peers, new GuardedReceiver(receiver, failStop));
         rollback.started(transport::close);
         EventLoop lent = transport.loop();
-        hostLoops.start(lent == null ? null : failStop.guard(lent), guarded, writer);
+        hostLoops.start(lent == null ? null : failStop.guard(lent), this::guardedLoop, writer);
         writer.start();
-        watch = new LoopWatch(clock, parts.stallTimeout(), listener);
-        inspector =
-                new HostInspector(
-                        self.node(),
-                        hostLoops,
-                        logEvents,
-                        writer,
-                        errors,
-                        watch,
-                        failStop,
-                        witnessCheck,
-                        open.values(),
-                        () -> shutdown);
-        findings =
-                new HostFindings(
-                        store,
-                        transport,
-                        clock,
-                        inspector,
-                        optionChanger,
-                        refusals,
-                        capabilities,
-                        witnessCheck,
-                        unlisted::lookUpMembers);
-        Runnable unusedSource = findings.addSource(plugins::findings);
-        Runnable report =
-                new FailureReporter(self.node(), failStop, groups, listener, this::groupsHalted);
+    }
+
+    private void startWatchdog(Duration stallTimeout, StartupRollback rollback) {
+        NodeId node = identity().node();
+        Runnable report = new FailureReporter(node, failStop, groups, listener, this::groupsHalted);
         if (workers.canStall()) {
-            watchLoops(parts.stallTimeout().toNanos());
+            watchLoops(stallTimeout.toNanos());
             rollback.started(watchdog::close);
-            watchdog.start(self.node(), report);
+            watchdog.start(node, report);
         } else {
             watchdog.startWithoutThread(report);
         }
@@ -430,7 +453,7 @@ public final class HostRuntime {
     }
 
     private EventLoop startFallbackLoop() {
-        EventLoop loop = failStop.observe(workers.loop(CALLBACKS));
+        EventLoop loop = observedLoop(CALLBACKS);
         if (workers.canStall()) {
             watch.add(CALLBACKS, loop, false);
         }
@@ -526,12 +549,12 @@ public final class HostRuntime {
     /** Returns the shutdown, starting it on the first call. */
     private HostShutdown shutdown(Duration timeout) {
         HostShutdown sequence;
-        List<GroupHandle> open;
+        List<GroupHandle> closing;
         synchronized (this) {
             if (shutdown != null) {
                 return shutdown;
             }
-            open = groups.close();
+            closing = groups.close();
             watch.close();
             applyLoops.close();
             drain.close();
@@ -540,7 +563,7 @@ public final class HostRuntime {
         }
         if (!failStop.hasFailed()) {
             attributes.announceShutdown();
-            sequence.start(open, hostLoops.first(), timeout, failStop);
+            sequence.start(closing, hostLoops.first(), timeout, failStop);
         }
         return sequence;
     }
