@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -186,7 +187,18 @@ public abstract class HostOperations {
      * @return at least one finding for each of {@link HostFinding#CHECKS}, the worst first
      */
     public List<HostFinding> findings() {
-        return runtime.findings().collect();
+        return runtime.findings().collect(null);
+    }
+
+    /**
+     * Runs the checks of {@link #findings()} without calling one source, for a service whose own
+     * findings depend on the others. A running host omits the checks that have no finding then.
+     *
+     * @param source the object that was passed to {@link #reportFindings}
+     * @since 0.10
+     */
+    public List<HostFinding> findingsWithout(Supplier<List<HostFinding>> source) {
+        return runtime.findings().collect(Objects.requireNonNull(source, "source"));
     }
 
     /**

@@ -45,6 +45,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Runs a host's checks and those that its services added, and lists the findings. Thread-safe. */
 public final class HostFindings {
@@ -127,9 +128,10 @@ public final class HostFindings {
         return Duration.ofMillis(millis);
     }
 
-    /** Returns at least one finding for each check, the worst first. */
-    public List<HostFinding> collect() {
+    /** Returns the findings, the worst first: one or more per check, unless a source is omitted. */
+    public List<HostFinding> collect(@Nullable Supplier<List<HostFinding>> omitted) {
         List<HostFinding> all = new ArrayList<>();
+        List<String> expected = HostFinding.CHECKS;
         Fault failure = inspector.hostFailure();
         String unchecked = "this check needs the admin endpoint, which compares the hosts";
         if (failure != null) {
@@ -145,9 +147,12 @@ public final class HostFindings {
             run(MemberChecks.NODES, transport::findings, all);
             checkGroups(all);
             checkHost(all);
-            sources.forEach(source -> run(UNNAMED, source, all));
+            sources.stream()
+                    .filter(source -> !source.equals(omitted))
+                    .forEach(source -> run(UNNAMED, source, all));
+            expected = omitted == null ? HostFinding.CHECKS : List.of();
         }
-        for (String check : HostFinding.CHECKS) {
+        for (String check : expected) {
             if (all.stream().noneMatch(each -> each.check().equals(check))) {
                 all.add(HostFinding.notChecked(check, unchecked));
             }

@@ -35,7 +35,6 @@ public final class Comparisons implements Supplier<List<HostFinding>> {
     private final LongSupplier nanoTime;
     private final AtomicBoolean comparing = new AtomicBoolean();
     private volatile @Nullable Result latest;
-    private volatile @Nullable Thread excluded;
 
     /** Takes the call that compares the nodes and passes the result to {@link #update}. */
     public Comparisons(Supplier<CompletableFuture<?>> compare, LongSupplier nanoTime) {
@@ -49,27 +48,11 @@ public final class Comparisons implements Supplier<List<HostFinding>> {
 
     @Override
     public List<HostFinding> get() {
-        if (Thread.currentThread().equals(excluded)) {
-            return PENDING;
-        }
         Result result = latest;
         long ageNanos = result == null ? Long.MAX_VALUE : nanoTime.getAsLong() - result.atNanos;
         if (ageNanos >= REFRESH_NANOS && comparing.compareAndSet(false, true)) {
             var unused = compare.get().whenComplete((done, failure) -> comparing.set(false));
         }
         return result == null || ageNanos >= EXPIRY_NANOS ? PENDING : result.findings;
-    }
-
-    /**
-     * Returns a host's findings without the comparisons, and starts none. This is what a node
-     * reports to the one that compares.
-     */
-    public synchronized List<HostFinding> without(Supplier<List<HostFinding>> hostFindings) {
-        excluded = Thread.currentThread();
-        try {
-            return hostFindings.get().stream().filter(each -> !PENDING.contains(each)).toList();
-        } finally {
-            excluded = null;
-        }
     }
 }

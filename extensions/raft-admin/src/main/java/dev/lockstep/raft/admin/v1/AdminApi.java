@@ -159,9 +159,9 @@ public final class AdminApi implements AutoCloseable {
         peers =
                 new PeerClient(
                         tls == null ? SSLContext::getDefault : tls::trustOnlyContext, executor);
+        // A report is the input of a comparison, so it must neither contain nor start one.
         NodeReporter reporter =
-                new NodeReporter(
-                        host, recorder, () -> comparisons.without(host::findings), executor);
+                new NodeReporter(host, recorder, () -> host.findingsWithout(comparisons), executor);
         reports =
                 new SharedCall<>(() -> reporter.report().thenApply(this::withStopPhase), executor);
         survey = new ClusterSurvey(host, reports::get, peers, executor);

@@ -49,14 +49,6 @@ class ComparisonsTest {
         assertThat(started).hasSize(3);
     }
 
-    @Test
-    void reportToAnotherNodeHasNoComparisonAndStartsNone() {
-        comparisons.update(PASSED);
-        nowNanos += Duration.ofSeconds(5).toNanos();
-        assertThat(comparisons.without(comparisons)).isEmpty();
-        assertThat(started).isEmpty();
-    }
-
     private static boolean isNotChecked(HostFinding finding) {
         return finding.severity() == HostFinding.Severity.NOT_CHECKED;
     }
