@@ -93,10 +93,10 @@ final class MessageDispatcher {
         } else if (message instanceof EntryCopy copy) {
             state.repair().onCopy(copy);
         } else if (message instanceof RequestPreVote request
-                && state.abstainsFrom(from, request.last())) {
+                && roles.current().abstainsFrom(from, request.last())) {
             return;
         } else if (message instanceof RequestVote request
-                && state.abstainsFrom(from, request.last())) {
+                && roles.current().abstainsFrom(from, request.last())) {
             return;
         } else if (message instanceof RequestPreVote request) {
             if (state.votes().onRequestPreVote(from, request)) {
@@ -171,7 +171,7 @@ final class MessageDispatcher {
                     new AppendRejected(
                             state.terms.current(), append.previous().index(), LogPosition.ZERO));
         } else if (message instanceof Heartbeat || message instanceof RequestVote) {
-            state.outbox.send(from, state.heartbeatReply(0, 0));
+            state.outbox.send(from, roles.current().heartbeatReply(0, 0));
         } else if (message instanceof InstallSnapshot offer) {
             state.outbox.send(
                     from,

@@ -2,6 +2,7 @@ package dev.lockstep.raft.core.health;
 
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.message.Standing;
+import dev.lockstep.raft.model.Membership;
 
 /**
  * Tracks stalls of this replica's disk and state machine. A heartbeat proves only that a thread is
@@ -137,11 +138,7 @@ public final class Health {
         mayHaveHash = now;
     }
 
-    /** Returns whether the state machine's hash threw when the replica opened. */
-    public boolean hashThrows() {
-        return hashThrows;
-    }
-
+    /** Records that the state machine's hash threw when the replica opened. */
     public void hashThrew() {
         hashThrows = true;
     }
@@ -161,6 +158,18 @@ public final class Health {
      */
     public boolean differs() {
         return standing == Standing.DIFFERS;
+    }
+
+    /**
+     * Neither priority nor balancing may choose a replica whose state may be found to differ. A
+     * learner's priority only tells the leader that its promotion need not wait for a comparison.
+     * If its hash throws, a comparison would show nothing, and halt voters before 0.8.
+     */
+    public int reportedPriority(Membership members, boolean hasSeenCommands) {
+        boolean isInDoubt = standing == Standing.PENDING && hasSeenCommands;
+        boolean isUnclearedLearner =
+                standing != Standing.CLEARED && !hashThrows && !members.isVoter(env.self());
+        return isInDoubt || isUnclearedLearner ? 0 : env.options().electionPriority();
     }
 
     /** Returns the stall to report in a heartbeat response. */

@@ -21,6 +21,7 @@ import dev.lockstep.raft.message.SleepReply;
 import dev.lockstep.raft.message.StateVerdict;
 import dev.lockstep.raft.message.TimeoutNow;
 import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
@@ -105,19 +106,19 @@ public final class Follower extends RoleState {
             hear(from);
             state.health.readiness.leaderCommitted(append.commit(), state.log.lastIndex());
             state.health.fullDiskLag.committed(append.commit());
-            state.heardLeader(from, append.commit());
-            if (state.fetchesInsteadOfAppending(append.previous().index())) {
-                state.fetchFirstSnapshot(from, append.commit());
+            heardLeader(from, append.commit());
+            if (fetchesInsteadOfAppending(append.previous().index())) {
+                state.snapshotFetcher().wantFirst(from, append.commit());
             } else {
                 appends.onAppendEntries(from, append);
             }
         } else if (message instanceof Heartbeat heartbeat) {
             if (heartbeat.commit() == 0) { // the leader is probing, so an append follows
-                state.heardLeader(from, Abstention.UNKNOWN);
+                heardLeader(from, Abstention.UNKNOWN);
             }
             onHeartbeat(from, heartbeat);
-            if (state.awaitsFirstSnapshot()) {
-                state.fetchFirstSnapshot(from, 0);
+            if (awaitsFirstSnapshot()) {
+                state.snapshotFetcher().wantFirst(from, 0);
             }
         } else {
             onRareMessage(from, message);
@@ -131,7 +132,9 @@ public final class Follower extends RoleState {
             hear(from);
             state.health.fullDiskLag.committed(offer.position().index());
             if (!appends.onInstallSnapshot(from, offer)) {
-                state.onSnapshotOffered();
+                if (!state.bootstrap.requiresSnapshot()) {
+                    state.snapshotFetcher().forgetFirstIndex();
+                }
                 state.snapshotFetcher().onOffer(from, offer);
             }
         } else if (message instanceof InstallPosition offer) {
@@ -158,6 +161,37 @@ public final class Follower extends RoleState {
             state.divergence().onVerdict(verdict);
         } else if (message instanceof RequestReadIndex request) {
             super.onRead(new Ticket(from, request.id()), request.byLease());
+        }
+    }
+
+    /** Returns whether the replica needs a snapshot before it accepts entries. */
+    private boolean awaitsFirstSnapshot() {
+        boolean needsOne = state.bootstrap.requiresSnapshot() || joinsWithStore();
+        return needsOne && state.log.base().index() == 0;
+    }
+
+    /**
+     * Returns whether an append starts the download of the first snapshot. A joining replica
+     * rejects one that leaves a gap, as any follower does: a leader that has compacted its log then
+     * offers a snapshot, and chooses its source.
+     */
+    private boolean fetchesInsteadOfAppending(long previousIndex) {
+        return awaitsFirstSnapshot() && (state.bootstrap.requiresSnapshot() || previousIndex == 0);
+    }
+
+    /** Its store, or those of the initial voters, may hold unreported data that no entry has. */
+    private boolean joinsWithStore() {
+        if (state.log.lastIndex() > 0 || state.env.durableState() == null) {
+            return false;
+        }
+        Founding held = state.bootstrap.held();
+        return held != null && !held.initial().contains(state.env.self());
+    }
+
+    private void heardLeader(ReplicaId leader, long commitIndex) {
+        Abstention abstention = state.abstention();
+        if (abstention != null) {
+            abstention.heard(leader, state.terms.current(), commitIndex);
         }
     }
 
@@ -215,7 +249,7 @@ public final class Follower extends RoleState {
         // A promise would keep a witness from voting for the site to which its leader yields.
         boolean freed = heartbeat.cutOff() && state.env.self().isWitness();
         long promiseNanos = freed ? 0 : state.promises.give();
-        state.outbox.send(from, state.heartbeatReply(heartbeat.round(), promiseNanos));
+        state.outbox.send(from, heartbeatReply(heartbeat.round(), promiseNanos));
     }
 
     /**
@@ -293,7 +327,7 @@ public final class Follower extends RoleState {
         if (state.histories.defersElection()) {
             return;
         }
-        if (state.abstainsFrom(state.env.self(), state.log.last())) {
+        if (abstainsFrom(state.env.self(), state.log.last())) {
             forgetLeader();
             return;
         }
@@ -464,7 +498,7 @@ public final class Follower extends RoleState {
                 && state.disk.durableIndex() == last.index()
                 && state.terms.isDurable()
                 && state.health.isIdle()
-                && state.snapshotsAreIdle()
+                && snapshotsAreIdle()
                 && !state.knownLeader.isCutOff()
                 && !state.corrupt.exist()
                 && appends.hasAcknowledged()

@@ -31,12 +31,7 @@ import dev.lockstep.raft.core.state.KnownLeader;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.core.state.RoleTransitions;
 import dev.lockstep.raft.core.state.TermState;
-import dev.lockstep.raft.message.HeartbeatReply;
-import dev.lockstep.raft.message.Standing;
-import dev.lockstep.raft.model.Founding;
-import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.RecoveredReplica;
-import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import org.jspecify.annotations.Nullable;
 
@@ -72,9 +67,6 @@ public final class RaftState {
     // Most replicas never need these, so they are created on first use.
     private @Nullable SnapshotFetcher snapshotFetcher;
     private @Nullable LogRepair repair;
-
-    private boolean requiresSnapshot;
-    private long firstSnapshotIndex;
     private @Nullable DivergenceGuard divergence;
     private @Nullable Abstention abstention;
 
@@ -144,76 +136,6 @@ public final class RaftState {
         }
     }
 
-    /** Creates a heartbeat reply, from which a leader also reads a learner's standing. */
-    public HeartbeatReply heartbeatReply(long round, long promiseNanos) {
-        return new HeartbeatReply(
-                terms.current(), round, promiseNanos, health.reportedStallMillis(), priority());
-    }
-
-    /**
-     * Neither priority nor balancing may choose a replica whose state may be found to differ. A
-     * learner's priority only tells the leader that its promotion need not wait for a comparison.
-     * If its hash throws, a comparison would show nothing, and halt voters before 0.8.
-     */
-    private int priority() {
-        Standing standing = health.standing();
-        boolean isInDoubt = standing == Standing.PENDING && log.commands().hasSeen();
-        boolean isUnclearedLearner =
-                standing != Standing.CLEARED
-                        && !health.hashThrows()
-                        && !configurations.membership().isVoter(env.self());
-        return isInDoubt || isUnclearedLearner ? 0 : env.options().electionPriority();
-    }
-
-    /** Makes this empty replica start from a peer's snapshot, instead of the first entry. */
-    public void requireSnapshot() {
-        assert log.lastIndex() == 0 : "the log ends at " + log.last();
-        requiresSnapshot = true;
-    }
-
-    /** Returns whether the replica needs a snapshot before it accepts entries. */
-    public boolean awaitsFirstSnapshot() {
-        return (requiresSnapshot || joinsWithStore()) && log.base().index() == 0;
-    }
-
-    /**
-     * Returns whether an append starts the download of the first snapshot. A joining replica
-     * rejects one that leaves a gap, as any follower does: a leader that has compacted its log then
-     * offers a snapshot, and chooses its source.
-     */
-    boolean fetchesInsteadOfAppending(long previousIndex) {
-        return awaitsFirstSnapshot() && (requiresSnapshot || previousIndex == 0);
-    }
-
-    /** Lets the leader's offers drive the download of a joining replica. */
-    void onSnapshotOffered() {
-        if (!requiresSnapshot) {
-            firstSnapshotIndex = 0;
-        }
-    }
-
-    /** Its store, or those of the initial voters, may hold unreported data that no entry has. */
-    private boolean joinsWithStore() {
-        if (log.lastIndex() > 0 || env.durableState() == null) {
-            return false;
-        }
-        Founding held = bootstrap.held();
-        return held != null && !held.initial().contains(env.self());
-    }
-
-    /**
-     * Requests a snapshot at or after the first commit index heard, so that the used state machine
-     * does not go back. A moving target could restart the download forever.
-     */
-    void fetchFirstSnapshot(ReplicaId leader, long commit) {
-        if (firstSnapshotIndex == 0) {
-            firstSnapshotIndex = commit;
-        }
-        if (firstSnapshotIndex > 0) {
-            snapshotFetcher().want(leader, leader, firstSnapshotIndex);
-        }
-    }
-
     public SnapshotFetcher snapshotFetcher() {
         if (snapshotFetcher == null) {
             snapshotFetcher =
@@ -276,27 +198,14 @@ public final class RaftState {
                 env, terms, outbox, knownLeader, log, commits, snapshots, snapshotTaker, role);
     }
 
-    /** Returns whether no snapshot is requested, being taken, being fetched or pending. */
-    boolean snapshotsAreIdle() {
-        return snapshots.isIdle()
-                && snapshotTaker.isIdle()
-                && (snapshotFetcher == null || snapshotFetcher.isIdle());
-    }
-
     /** Records that this replica's log may lack entries that it acknowledged. */
     public void mayBeReverted() {
         abstention = new Abstention();
     }
 
-    void heardLeader(ReplicaId leader, long commitIndex) {
-        if (abstention != null) {
-            abstention.heard(leader, terms.current(), commitIndex);
-        }
-    }
-
-    /** Returns whether this replica must not support a candidate, which may be itself. */
-    public boolean abstainsFrom(ReplicaId candidate, LogPosition last) {
-        return abstention != null && abstention.bars(candidate, last, commits.committed());
+    /** Returns null unless the log may be reverted. */
+    @Nullable Abstention abstention() {
+        return abstention;
     }
 
     /**

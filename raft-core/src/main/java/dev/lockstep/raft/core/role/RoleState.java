@@ -3,10 +3,12 @@ package dev.lockstep.raft.core.role;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.core.history.Abstention;
 import dev.lockstep.raft.core.placement.ReachRelay;
 import dev.lockstep.raft.core.read.ReadHandler;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.message.HeartbeatReply;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ReachProbe;
 import dev.lockstep.raft.message.StateReport;
@@ -156,6 +158,29 @@ public abstract sealed class RoleState
     final StateReport report(StateHash hash) {
         return new StateReport(
                 state.terms.current(), hash, state.health.standing(), state.health.openedIndex());
+    }
+
+    /** Creates a heartbeat reply, from which a leader also reads a learner's standing. */
+    public final HeartbeatReply heartbeatReply(long round, long promiseNanos) {
+        long stallMillis = state.health.reportedStallMillis();
+        int priority =
+                state.health.reportedPriority(
+                        state.configurations.membership(), state.log.commands().hasSeen());
+        return new HeartbeatReply(
+                state.terms.current(), round, promiseNanos, stallMillis, priority);
+    }
+
+    /** Returns whether this replica must not support a candidate, which may be itself. */
+    public final boolean abstainsFrom(ReplicaId candidate, LogPosition last) {
+        Abstention abstention = state.abstention();
+        return abstention != null && abstention.bars(candidate, last, state.commits.committed());
+    }
+
+    /** Returns whether no snapshot is requested, being taken, being fetched or pending. */
+    final boolean snapshotsAreIdle() {
+        return state.snapshots.isIdle()
+                && state.snapshotTaker.isIdle()
+                && (!state.hasSnapshotFetcher() || state.snapshotFetcher().isIdle());
     }
 
     /** Called when a member needs an entry that has been compacted from this log. */

@@ -75,6 +75,9 @@ public final class SnapshotFetcher {
 
     private long atLeast;
 
+    /** The lowest index for an empty replica's first snapshot, or 0. */
+    private long firstIndex;
+
     /** The index of the last snapshot that arrived corrupt, or 0. */
     private long corruptIndex;
 
@@ -151,6 +154,24 @@ public final class SnapshotFetcher {
     /** Handles an offer, which the leader repeats as long as necessary. */
     public void onOffer(ReplicaId leader, InstallSnapshot offer) {
         want(leader, offer.source(), offer.base());
+    }
+
+    /**
+     * Requests a snapshot at or after the first commit index heard, so that the used state machine
+     * does not go back. A moving target could restart the download forever.
+     */
+    public void wantFirst(ReplicaId leader, long commit) {
+        if (firstIndex == 0) {
+            firstIndex = commit;
+        }
+        if (firstIndex > 0) {
+            want(leader, leader, firstIndex);
+        }
+    }
+
+    /** Lets the leader's offers drive the download of a joining replica. */
+    public void forgetFirstIndex() {
+        firstIndex = 0;
     }
 
     /**

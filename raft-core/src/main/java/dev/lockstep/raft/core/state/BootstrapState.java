@@ -23,6 +23,7 @@ public final class BootstrapState {
 
     private @Nullable Founding held;
     private boolean dirty;
+    private boolean requiresSnapshot;
     private InitialStore store = InitialStore.UNKNOWN;
 
     public BootstrapState(
@@ -53,6 +54,15 @@ public final class BootstrapState {
 
     public void setStore(InitialStore store) {
         this.store = store;
+    }
+
+    /** Makes this empty replica start from a peer's snapshot, instead of the first entry. */
+    public void requireSnapshot() {
+        requiresSnapshot = true;
+    }
+
+    public boolean requiresSnapshot() {
+        return requiresSnapshot;
     }
 
     public boolean mayBootstrap() {
