@@ -81,7 +81,6 @@
         <gson.version>2.13.2</gson.version>
         <testcontainers.version>2.0.5</testcontainers.version>
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
-        <jmh.version>1.37</jmh.version>
         <pitest.version>1.30.0</pitest.version>
         <pitest-junit5.version>1.2.3</pitest-junit5.version>
         <archunit.version>1.5.1</archunit.version>
@@ -234,11 +233,6 @@
                 <groupId>org.hdrhistogram</groupId>
                 <artifactId>HdrHistogram</artifactId>
                 <version>${hdrhistogram.version}</version>
-            </dependency>
-            <dependency>
-                <groupId>org.openjdk.jmh</groupId>
-                <artifactId>jmh-core</artifactId>
-                <version>${jmh.version}</version>
             </dependency>
             <dependency>
                 <groupId>com.code-intelligence</groupId>

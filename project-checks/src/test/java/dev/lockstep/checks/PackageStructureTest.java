@@ -30,7 +30,6 @@ class PackageStructureTest {
             new ClassFileImporter()
                     .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
                     .withImportOption(file -> !file.contains("/netty/wire/"))
-                    .withImportOption(file -> !file.contains("/jmh_generated/"))
                     .importPackages("dev.lockstep");
 
     @Test

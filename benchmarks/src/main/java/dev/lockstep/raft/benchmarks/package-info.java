@@ -1,4 +1,4 @@
-/** Benchmarks of the transport's codec and of the JSON and RocksDB state machines. */
+/** Benchmarks of the JSON and RocksDB state machines. */
 @NullMarked
 package dev.lockstep.raft.benchmarks;
 
