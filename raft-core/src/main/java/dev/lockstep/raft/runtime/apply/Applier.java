@@ -50,15 +50,6 @@ import org.slf4j.Logger;
 public final class Applier {
     private static final Logger LOG = Loggers.of(Applier.class);
 
-    /**
-     * After this many fast entries in a batch, as many at a time are timed and released from the
-     * pending bytes. Both would otherwise cost more than a fast command does.
-     */
-    private static final int RUN_ENTRIES = 16;
-
-    /** An entry, or a run, is fast below this time. */
-    private static final long FAST_NANOS = 50_000;
-
     private final GroupId group;
     private final GroupLogger log;
     private final StateMachine machine;
@@ -103,17 +94,11 @@ public final class Applier {
     /** Whether the running batch has paused because the store is full. */
     private boolean waitsForSpace;
 
-    /** The commands that have reached the state machine since the clock was last read. */
-    private int untimedCommands;
+    /** Whether a command has reached the state machine since the clock was last read. */
+    private boolean hasRunCommand;
 
     /** When the clock was last read in the running batch. */
     private long timedNanos;
-
-    /** How many consecutive entries or runs of the running batch have been fast. */
-    private int fastEntries;
-
-    /** The position in the running batch at which the latest run ends, or -1. */
-    private int runEnd;
 
     /** Set after a failure. The state machine is not called again. */
     private volatile boolean stopped;
@@ -328,8 +313,6 @@ public final class Applier {
                     "received entry " + first + ", but expected entry " + nextIndex);
         }
         timedNanos = startNanos;
-        fastEntries = 0;
-        runEnd = -1;
         return true;
     }
 
@@ -361,7 +344,6 @@ public final class Applier {
     /** Applies and completes the current entry. Returns false if it must wait for space. */
     private boolean applyEntry(Batch batch, @Nullable Proposal proposal) {
         Entry entry = batch.entries.get(batch.current);
-        startRunIfFast(batch);
         if (durable != null) {
             durable.announce(batch.entries, batch.current);
         }
@@ -376,9 +358,7 @@ public final class Applier {
         if (result != null) {
             complete(entry, proposal, result);
         }
-        if (batch.current >= runEnd) {
-            recordCost();
-        }
+        recordCost();
         nextIndex = entry.index() + 1;
         load.reached(entry.index());
         appliedIndex = stopped ? appliedIndex : Math.max(appliedIndex, entry.index());
@@ -410,15 +390,6 @@ public final class Applier {
     void readFailed() {
         if (durable != null) {
             durable.refreshCondition();
-        }
-    }
-
-    /** Starts a run after enough fast entries, unless a commit or a pause may interrupt it. */
-    private void startRunIfFast(Batch batch) {
-        boolean isDue = batch.current > runEnd && fastEntries >= RUN_ENTRIES;
-        if (isDue && durable == null && load.resultSize().bytes() == 0) {
-            runEnd = Math.min(batch.current + RUN_ENTRIES, batch.entries.size()) - 1;
-            Proposal.releaseBytes(batch.waiting, batch.current, runEnd + 1);
         }
     }
 
@@ -493,8 +464,7 @@ public final class Applier {
         } else {
             result = collector.apply(machine, committed);
         }
-        untimedCommands++;
-        load.ran();
+        hasRunCommand = true;
         if (durable != null) {
             durable.recordResult(entry, result);
         }
@@ -550,16 +520,15 @@ public final class Applier {
         }
     }
 
-    /** Records the time of the untimed entries, with their callbacks. */
+    /** Records the time of an entry, with its callbacks. */
     private void recordCost() {
         long now = clock.nanoTime();
-        if (untimedCommands > 0) {
-            load.applied(now - timedNanos, untimedCommands, now);
-            untimedCommands = 0;
+        if (hasRunCommand) {
+            load.applied(now - timedNanos, now);
+            hasRunCommand = false;
         } else {
             load.progressed(now);
         }
-        fastEntries = now - timedNanos < FAST_NANOS ? fastEntries + 1 : 0;
         timedNanos = now;
     }
 

@@ -122,25 +122,6 @@ public final class Proposal {
         return counter != null && COUNTED_IN.compareAndSet(this, counter, null) ? counter : null;
     }
 
-    /** Releases a range of one group's proposals with one update of the contended counters. */
-    public static void releaseBytes(@Nullable Proposal[] proposals, int from, int until) {
-        PendingBytes total = null;
-        int count = 0;
-        long bytes = 0;
-        for (int i = from; i < Math.min(until, proposals.length); i++) {
-            Proposal each = proposals[i];
-            PendingBytes counter = each == null ? null : each.takeCounter();
-            if (each != null && counter != null) {
-                total = counter;
-                count++;
-                bytes += each.weightBytes;
-            }
-        }
-        if (total != null) {
-            total.remove(count, bytes);
-        }
-    }
-
     /** Starts another attempt while the outcome of the current one is unknown. */
     void nextId(long next) {
         if (earlierIds == null) {

@@ -6,8 +6,8 @@ import java.util.concurrent.atomic.AtomicLongFieldUpdater;
  * Measures a group's state machine: what its commands cost, and whether it is busy or stuck. The
  * group's apply queue updates it; any thread may read it.
  *
- * <p>This decides when a busy state machine starts to count as stalled. {@code ApplyLoadTest} and
- * {@code SlowStateMachineTest} assert the effect.
+ * <p>This decides when a busy state machine starts to count as stalled. {@code
+ * SlowStateMachineTest} asserts the effect.
  */
 public final class ApplyLoad {
     /** How long a call may take, beyond twice the usual cost, before it counts as a stall. */
@@ -39,13 +39,6 @@ public final class ApplyLoad {
     private volatile long index;
     private volatile long commands;
     private volatile long spentNanos;
-
-    /** The number of commands when they were last timed. Read only after {@link #commands}. */
-    private long timedCommands;
-
-    // Confined to the core loop.
-    private long seenCommands;
-    private long seenNanos;
 
     private volatile long commitNanos;
     private volatile boolean capturing;
@@ -86,24 +79,19 @@ public final class ApplyLoad {
     }
 
     /**
-     * Records commands. Their cost includes waiting for the thread, but no more than if the thread
+     * Records a command. Its cost includes waiting for the thread, but no more than if the thread
      * were shared evenly, so a slow neighbor does not make a fast state machine look slow.
      */
-    public void applied(long nanos, int count, long nowNanos) {
+    public void applied(long nanos, long nowNanos) {
         long forGroups = Math.min(waitedNanos, competitors * nanos);
         long forQueries = Math.min(queriedNanos, nanos);
         waitedNanos -= forGroups;
         queriedNanos -= forQueries;
         long total = nanos + forGroups + forQueries;
-        cost.record(total, count, nowNanos);
-        timedCommands = commands;
+        cost.record(total, nowNanos);
+        COMMANDS.lazySet(this, commands + 1);
         SPENT.lazySet(this, spentNanos + total);
         progressed(nowNanos);
-    }
-
-    /** Counts a command, which is timed by a later {@link #applied}. */
-    public void ran() {
-        COMMANDS.lazySet(this, commands + 1);
     }
 
     /**
@@ -118,20 +106,6 @@ public final class ApplyLoad {
     /** Returns whether pending work is progressing, or has not yet taken unusually long. */
     public boolean isBusy(long nowNanos) {
         return nowNanos - busyUntilNanos < 0;
-    }
-
-    /**
-     * Like {@link #isBusy}, and also true while a run of commands that are timed together makes
-     * progress. Called by the core loop alone, at least once per heartbeat while work is pending.
-     */
-    public boolean isBusyOrAdvancing(long nowNanos) {
-        long count = commands;
-        if (count != seenCommands) {
-            seenCommands = count;
-            seenNanos = nowNanos;
-        }
-        return isBusy(nowNanos)
-                || (count > timedCommands && nowNanos - seenNanos < CALL_GRACE_NANOS);
     }
 
     boolean isBusyCapturing(long nowNanos) {

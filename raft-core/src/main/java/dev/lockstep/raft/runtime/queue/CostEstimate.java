@@ -51,13 +51,8 @@ public final class CostEstimate {
     private volatile long sampledNanos;
 
     public void record(long callNanos, long nowNanos) {
-        record(callNanos, 1, nowNanos);
-    }
-
-    /** Records several calls that were timed together. */
-    public void record(long totalNanos, int calls, long nowNanos) {
-        sampleNanos += totalNanos;
-        sampleCalls += calls;
+        sampleNanos += callNanos;
+        sampleCalls++;
         if (sampleNanos >= SAMPLE_NANOS) {
             fullSamples = Math.min(SAMPLES, fullSamples + 1);
         } else if (sampleCalls < maxCalls) {

@@ -112,7 +112,7 @@ final class Housekeeping {
         if (core.role() == Role.LEADER
                 && core.appliedIndex() < core.commitIndex()
                 && now >= nextBusyReportNanos
-                && context.applyQueue().load().isBusyOrAdvancing(now)) {
+                && context.applyQueue().load().isBusy(now)) {
             nextBusyReportNanos = now + driver.options().heartbeatInterval().toNanos() / 2;
             driver.step(new Event.Applying());
         }
