@@ -191,10 +191,10 @@ public abstract class HostOperations {
     }
 
     /**
-     * Runs the checks of {@link #findings()} without calling one source, for a service whose own
-     * findings depend on the others. A running host omits the checks that have no finding then.
+     * Runs the checks of {@link #findings()} without calling one source. A running host omits the
+     * checks that have no finding then. Like that method, this one must not be called by a source.
      *
-     * @param source the object that was passed to {@link #reportFindings}
+     * @param source the very object that was passed to {@link #reportFindings}
      * @since 0.10
      */
     public List<HostFinding> findingsWithout(Supplier<List<HostFinding>> source) {
