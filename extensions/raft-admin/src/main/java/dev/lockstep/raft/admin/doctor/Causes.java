@@ -76,7 +76,9 @@ public final class Causes {
         String remedy = "Check its network, the peer addresses and the certificates.";
         List<Finding> consequences = new ArrayList<>(folded);
         if (node.info() == null) {
-            message = "it is down or cut off from " + viewer + " (" + node.error() + ")";
+            message =
+                    "it is down or cut off from %s: %s%s, and it cannot be asked (%s)"
+                            .formatted(viewer, NO_CONNECTION, node.node(), node.error());
             // The hosts know whether it may be replaced. The advice to keep its data prevails.
             remedy =
                     folded.stream()
