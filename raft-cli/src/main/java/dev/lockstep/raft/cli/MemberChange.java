@@ -35,7 +35,7 @@ final class MemberChange {
     private GroupView view;
     private Members members;
     private boolean changed;
-    private boolean successorWasMember;
+    private Redundancy.Count count = Redundancy.Count.UNSTATED;
 
     /** Whether the view was just read, and no step has been planned from it. */
     private boolean fresh = true;
@@ -88,6 +88,7 @@ final class MemberChange {
 
     /** Follows the rules of {@code RaftGroup.setVoters}, with routes that every release has. */
     void set(List<String> wanted) {
+        count = Redundancy.Count.LISTED;
         apply(
                 () -> {
                     wanted.forEach(this::requireData);
@@ -151,8 +152,9 @@ final class MemberChange {
     }
 
     void replace(String old, String successor) {
-        successorWasMember = isMember(successor);
-        if (!successorWasMember) {
+        if (isMember(successor)) {
+            count = Redundancy.Count.SAME;
+        } else {
             requireMember(old);
         }
         // With a vote beside a dead voter, the successor would be needed for the quorum, and its
@@ -270,9 +272,7 @@ final class MemberChange {
     private Result summary(String outcome) {
         output.text(group + ": " + outcome + ". Voters: " + String.join(", ", members.voters()));
         if (changed) {
-            Redundancy.of(members)
-                    .lossSince(before, group, successorWasMember)
-                    .ifPresent(output::warn);
+            Redundancy.of(members).lossSince(before, group, count).ifPresent(output::warn);
         }
         return new Result(group, changed, isMember(view.leader()) ? view.leader() : null, members);
     }

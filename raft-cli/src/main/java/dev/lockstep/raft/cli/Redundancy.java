@@ -24,11 +24,21 @@ record Redundancy(int voters, int copies) {
         return new Redundancy(voters, nodes.size());
     }
 
+    /** What the operator has said about the number of voters. */
+    enum Count {
+        UNSTATED,
+        /** A replacement was meant to keep it. */
+        SAME,
+        /** The operator has listed the voters. */
+        LISTED
+    }
+
     /**
      * Describes what a change has cost a group, if anything. The step from four voters to three
      * ends every move of a replica, so it is no warning unless the count was meant to stay.
      */
-    Optional<String> lossSince(Redundancy before, String group, boolean isReplacement) {
+    Optional<String> lossSince(Redundancy before, String group, Count count) {
+        boolean isReplacement = count == Count.SAME;
         boolean fewerVoters = voters < before.voters;
         boolean fewerCopies = copies < before.copies;
         if (!fewerVoters && !fewerCopies) {
@@ -43,8 +53,10 @@ record Redundancy(int voters, int copies) {
                                 before.copies,
                                 copies,
                                 copies == 1 ? "copy" : "copies");
+        boolean mayBeUnintended =
+                isReplacement || (count == Count.UNSTATED && spare() < before.spare());
         boolean isWeaker =
-                (fewerVoters && (isReplacement || voters < USUAL || spare() < before.spare()))
+                (fewerVoters && (mayBeUnintended || voters < USUAL))
                         || (fewerCopies && copies < USUAL && (fewerVoters || copies == 1));
         if (!isWeaker) {
             return Optional.of("note: " + change);

@@ -11,23 +11,26 @@ import org.junit.jupiter.params.provider.CsvSource;
 class RedundancyTest {
     @ParameterizedTest
     @CsvSource({
-        "abc, ab, false, warning",
-        "ab, a, false, warning",
-        "abcde, abcd, false, warning",
-        "abw, ab, false, warning",
-        "abcw, abw, false, warning",
-        "al, a, false, warning",
-        "abcd, abc, true, warning",
-        "abcd, abc, false, note",
-        "abcl, abc, false, note",
-        "abwl, abw, false, note",
-        "abcl, abd, true, note",
-        "abc, abd, false, nothing",
-        "abcl, abcj, false, nothing",
-        "abc, abcj, false, nothing"
+        "abc, ab, UNSTATED, warning",
+        "ab, a, UNSTATED, warning",
+        "abcde, abcd, UNSTATED, warning",
+        "abw, ab, UNSTATED, warning",
+        "abcw, abw, UNSTATED, warning",
+        "al, a, UNSTATED, warning",
+        "abcd, abc, SAME, warning",
+        "abcde, ab, LISTED, warning",
+        "abcde, abc, UNSTATED, warning",
+        "abcde, abc, LISTED, note",
+        "abcd, abc, UNSTATED, note",
+        "abcl, abc, UNSTATED, note",
+        "abwl, abw, UNSTATED, note",
+        "abcl, abd, SAME, note",
+        "abc, abd, UNSTATED, nothing",
+        "abcl, abcj, UNSTATED, nothing",
+        "abc, abcj, UNSTATED, nothing"
     })
-    void lossIsReported(String before, String after, boolean isReplacement, String expected) {
-        assertThat(of(after).lossSince(of(before), "g", isReplacement).orElse("nothing"))
+    void lossIsReported(String before, String after, Redundancy.Count count, String expected) {
+        assertThat(of(after).lossSince(of(before), "g", count).orElse("nothing"))
                 .startsWith(expected);
     }
 
