@@ -283,7 +283,7 @@ class ResultChangesTest {
     @Test
     void skippingDoesNotHideARemovedComponent() {
         assertThatThrownBy(() -> FIRST.check().rollFrom(COMPONENT))
-                .hasMessageContaining("has a different result");
+                .hasMessageContainingAll("has a different result", "allowResultChange()");
         COMPONENT.check().record(recordings, "1");
         assertThatThrownBy(() -> FIRST.check().allowFormatChange("1").verify(recordings))
                 .hasMessageContaining("has no component \"left\"");

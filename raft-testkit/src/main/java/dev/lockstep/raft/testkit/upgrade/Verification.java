@@ -32,6 +32,8 @@ record Verification(
             "\n  If an existing command has a new effect, undo that and add a new"
                     + " command: replicas would diverge. Call allowFormatChange only if the stored"
                     + " format alone changed, because it also turns off the check for divergence.";
+    private static final String NEW_RESULT =
+            "\n  If only the result has changed, and on purpose, call allowResultChange().";
     private static final String ONLY_BYTES =
             "\n  Only its snapshot shows this store's state. If the bytes vary for equal"
                     + " states, add queries(), or implement stateHash or ComparableState.";
@@ -154,7 +156,8 @@ record Verification(
                         name
                                 + " has a different result "
                                 + when
-                                + difference(recorded.result(), actual.result()));
+                                + difference(recorded.result(), actual.result())
+                                + NEW_RESULT);
             }
             requireValues("the result of " + name, recorded.result(), actual.result());
         }

@@ -99,7 +99,7 @@ final class LeaseRenewer {
                     connection.group().id(),
                     channelEnded
                             ? "the group has another history, or their session has expired"
-                            : "no keep-alive was acknowledged in time");
+                            : "no keep-alive was acknowledged in time, or this process was paused");
         }
     }
 
