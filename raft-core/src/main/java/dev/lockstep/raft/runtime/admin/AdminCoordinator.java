@@ -12,6 +12,7 @@ import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
@@ -52,6 +53,9 @@ public final class AdminCoordinator {
 
     /** This fraction of a change's timeout is left for the last reply to arrive. */
     private static final int REPLY_MARGIN_DIVISOR = 4;
+
+    /** Each call of {@code setVoters} sends requests every heartbeat, and awaits all replies. */
+    private static final int MAX_SETTING_VOTERS = 100;
 
     private final CoreScheduler loop;
     private final ReplicaId self;
@@ -119,7 +123,15 @@ public final class AdminCoordinator {
     /** Makes the nodes the full voters, in as many changes as that takes. */
     public void setVoters(List<NodeId> nodes, Waiter<Configuration> waiter) {
         List<SetVotersCall> calls = requests().settingVoters;
-        Waiter.sweep(calls, SetVotersCall::waiter);
+        calls.removeIf(each -> each.waiter().future().isDone());
+        if (calls.size() >= MAX_SETTING_VOTERS) {
+            String text = " calls of setVoters are already pending in group " + replica.group();
+            waiter.fail(
+                    new Overloaded(
+                            calls.size() + text + "; nothing was done",
+                            replica.options().heartbeatInterval()));
+            return;
+        }
         SetVotersCall call = new SetVotersCall(this, loop, replica, view, nodes, waiter);
         calls.add(call);
         call.poll();

@@ -10,6 +10,7 @@ import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
@@ -326,6 +327,22 @@ class SetVotersSimulationTest {
 
         assertThat(calls).filteredOn(CompletableFuture::isCompletedExceptionally).hasSize(1);
         assertThat(names(members().voters())).isIn("n1 n2 n3", "n1 n4 n5");
+    }
+
+    @Test
+    void callsBeyondTheLimitAreRefusedUntilOneEnds() {
+        start(3, 1);
+        cluster.kill("n1");
+        cluster.kill("n3");
+        var calls = Stream.generate(() -> set("n2", "n1 n2 n3")).limit(100).toList();
+
+        assertThatThrownBy(() -> set("n2", "n1 n2 n3").join()).hasCauseInstanceOf(Overloaded.class);
+        assertThat(calls).noneMatch(CompletableFuture::isDone);
+
+        calls.get(0).cancel(false);
+        cluster.start("n3");
+        cluster.start("n1");
+        assertThat(names(set("n2", "n1 n2 n3").join().membership().voters())).isEqualTo("n1 n2 n3");
     }
 
     static LongStream seeds() {
