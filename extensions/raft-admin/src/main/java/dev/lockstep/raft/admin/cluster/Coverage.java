@@ -82,7 +82,7 @@ record Coverage(
         return groups.isEmpty() ? "" : "; stored but closed, and so not assessed: " + name(groups);
     }
 
-    private static String name(Collection<String> names) {
+    static String name(Collection<String> names) {
         return String.join(", ", names.stream().limit(MAX_NAMED).toList())
                 + (names.size() > MAX_NAMED ? " and " + (names.size() - MAX_NAMED) + " more" : "");
     }

@@ -80,10 +80,10 @@ final class StopDecision {
         }
         boolean announced = phase == StopPhase.LEAVING;
         phase =
-                obstacle(guarded, leaving.headSet(self)) == null
+                obstacle(reports, guarded, leaving.headSet(self)) == null
                         ? StopPhase.LEAVING
                         : StopPhase.WAITING;
-        String obstacle = obstacle(guarded, leaving);
+        String obstacle = obstacle(reports, guarded, leaving);
         if (obstacle != null) {
             return new Verdict(false, obstacle);
         }
@@ -153,8 +153,17 @@ final class StopDecision {
         return full.size() >= 2 && terminating.containsAll(running);
     }
 
-    /** Returns why this node cannot stop together with {@code others}, or null if it can. */
-    private @Nullable String obstacle(Map<String, GroupSafety> guarded, Set<String> others) {
+    /**
+     * Returns why this node cannot stop together with {@code others}, or null if it can.
+     *
+     * <p>A group that a running voter has not opened may be retired, or that voter may be about to
+     * open it. Only the operator knows which, so the node waits, and gives the remedy if no other
+     * group needs it.
+     */
+    private @Nullable String obstacle(
+            Map<String, NodeReport> reports, Map<String, GroupSafety> guarded, Set<String> others) {
+        Set<String> unopened = new TreeSet<>();
+        String firstUnopened = null;
         Set<String> stopped = new HashSet<>(others);
         stopped.add(self);
         for (Map.Entry<String, GroupSafety> entry : guarded.entrySet()) {
@@ -163,13 +172,21 @@ final class StopDecision {
                 Set<String> missing = new TreeSet<>(group.voters());
                 missing.removeAll(group.counted());
                 missing.remove(self);
-                return "group "
-                        + entry.getKey()
-                        + " "
-                        + group.reason()
-                        + (missing.isEmpty() ? "" : "; waiting for " + String.join(", ", missing));
-            }
-            if (group.voters().contains(self) && !group.survivesWithout(stopped)) {
+                String reason =
+                        "group "
+                                + entry.getKey()
+                                + " "
+                                + group.reason()
+                                + (missing.isEmpty()
+                                        ? ""
+                                        : "; waiting for " + String.join(", ", missing));
+                if (missing.stream()
+                        .noneMatch(node -> hasClosed(reports.get(node), entry.getKey()))) {
+                    return reason;
+                }
+                unopened.add(entry.getKey());
+                firstUnopened = firstUnopened == null ? reason : firstUnopened;
+            } else if (group.voters().contains(self) && !group.survivesWithout(stopped)) {
                 return "group "
                         + entry.getKey()
                         + " needs it while "
@@ -177,7 +194,18 @@ final class StopDecision {
                         + " stops first";
             }
         }
-        return null;
+        return firstUnopened == null
+                ? null
+                : firstUnopened
+                        + ". This node is needed only by groups that a running voter has not opened: "
+                        + Coverage.name(unopened)
+                        + ". If you are retiring them, call RaftGroup.close() on each, or stop this"
+                        + " node without waiting";
+    }
+
+    private static boolean hasClosed(@Nullable NodeReport report, String group) {
+        List<String> closed = report == null ? null : report.closed();
+        return closed != null && closed.contains(group);
     }
 
     private static List<NodeReport.Replicas> replicas(@Nullable NodeReport report) {

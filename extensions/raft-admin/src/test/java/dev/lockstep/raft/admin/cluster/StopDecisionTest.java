@@ -24,6 +24,7 @@ class StopDecisionTest {
     private final Set<String> running = new TreeSet<>();
     private final Map<String, StopDecision> decisions = new TreeMap<>();
     private final Map<String, String> reasons = new TreeMap<>();
+    private final Map<String, List<String>> unopened = new TreeMap<>();
     private String joining = "";
     private boolean electing;
     private Duration now = Duration.ZERO;
@@ -88,6 +89,23 @@ class StopDecisionTest {
         assertThat(run(5))
                 .as("e has seen no other node, but loses its leader")
                 .containsExactly("e");
+    }
+
+    @Test
+    void waitForARetiredGroupNamesTheRemedyOnceNoOtherGroupNeedsTheNode() {
+        cluster("abc", "abc", "abd");
+        unopened.put("c", List.of("abc"));
+        terminate("b");
+        assertThat(run(60)).isEmpty();
+        assertThat(reasons.get("b")).startsWith("group abd").endsWith("waiting for d");
+
+        running.add("d");
+        assertThat(run(60)).as("c may yet open the group").isEmpty();
+        assertThat(reasons.get("b"))
+                .contains("waiting for c", "has not opened: abc.", "RaftGroup.close()");
+
+        unopened.put("b", List.of("abc"));
+        assertThat(run(2)).containsExactly("b");
     }
 
     @Test
@@ -208,15 +226,16 @@ class StopDecisionTest {
         Map<String, NodeReport> reports = new TreeMap<>();
         for (String node : running) {
             List<NodeReport.Replicas> replicas = new ArrayList<>();
+            List<String> closed = unopened.getOrDefault(node, List.of());
             for (String group : voters) {
-                if (group.contains(node)) {
+                if (group.contains(node) && !closed.contains(group)) {
                     replicas.add(new NodeReport.Replicas(state(names(group)), List.of(group)));
                 }
             }
             StopDecision decision = decisions.get(node);
             reports.put(
                     node,
-                    new NodeReport(info(node), replicas, Map.of(), null, null)
+                    new NodeReport(info(node), replicas, Map.of(), closed, null)
                             .with(decision == null ? null : decision.phase()));
         }
         return reports;
