@@ -106,6 +106,9 @@ livenessProbe:
   periodSeconds: 10
   timeoutSeconds: 5
   failureThreshold: 6
+  {{- if include "lockstep.maxWaitSeconds" . }}
+  terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }} # limits the hook, which also runs before this restart
+  {{- end }}
 readinessProbe: # an election does not take the pods out of service
   httpGet: {path: /ready, port: admin}
   periodSeconds: 2
