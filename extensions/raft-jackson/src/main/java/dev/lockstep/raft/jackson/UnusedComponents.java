@@ -49,7 +49,7 @@ final class UnusedComponents {
                 component.nullable() ? null : component.shape().emptyLike(null);
         try {
             return !isEmpty(component, component.of(shape.create(values)));
-        } catch (RejectedValueException e) {
+        } catch (RejectedValueException | AssertionError e) {
             return false;
         }
     }

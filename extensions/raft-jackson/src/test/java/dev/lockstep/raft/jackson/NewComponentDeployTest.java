@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import com.fasterxml.jackson.annotation.JsonAlias;
+import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.Codecs;
@@ -57,6 +58,16 @@ class NewComponentDeployTest {
     }
 
     record WithDerived(List<Derived> sales) {}
+
+    record Checked(long seat, Optional<Long> soldAt, boolean isPaid) {
+        Checked {
+            if (seat > 4 && soldAt.isEmpty()) {
+                throw new AssertionError("seat " + seat + " has no date");
+            }
+        }
+    }
+
+    record WithChecked(List<Checked> sales) {}
 
     private static class Release<S> extends JsonStateMachine<S, Long, Long, String> {
         private final BiFunction<S, Long, S> effect;
@@ -342,6 +353,26 @@ class NewComponentDeployTest {
                                 new WithDerived(List.of()),
                                 (state, seat) ->
                                         adding(state, state.sales(), new Derived(seat, false))));
+    }
+
+    @Test
+    void comparesAStateWhoseConstructorAssertsThatAComponentIsFilled() {
+        start(() -> next((state, seat) -> sell(state, seat, seat > 4)));
+        staggerSnapshots();
+        deploy(
+                "n1",
+                new Release<>(
+                        WithChecked.class,
+                        new WithChecked(List.of()),
+                        (state, seat) ->
+                                adding(
+                                        state,
+                                        state.sales(),
+                                        new Checked(seat, Optional.of(seat), false))));
+        assertThat(cluster.host("n1").findings())
+                .filteredOn(finding -> finding.check().equals("comparison"))
+                .singleElement()
+                .matches(finding -> finding.severity() == HostFinding.Severity.OK);
     }
 
     @Test
