@@ -51,10 +51,14 @@ class ServerConfigTest {
                 .hasMessageContainingAll("--founders", "n2, which is not among the peers");
         assertThatThrownBy(() -> load("", Map.of("LOCKSTEP_FOUNDERS", "n1,n3")))
                 .hasMessageContaining("n3, which is not among the peers");
-        assertThatThrownBy(() -> load("", Map.of("LOCKSTEP_JOIN", "true")))
-                .hasMessageContaining("no cluster to join");
         assertThatThrownBy(() -> load("", Map.of(), "--join"))
                 .hasMessageContaining("no cluster to join");
+    }
+
+    @Test
+    void joinVariableOfAStartScriptIsIgnored() throws IOException {
+        assertThat(load("", Map.of("LOCKSTEP_JOIN", "true")).peers()).hasSize(1);
+        assertThat(load("founders=n1", Map.of("LOCKSTEP_JOIN", "n2:8080")).peers()).hasSize(1);
     }
 
     @Test

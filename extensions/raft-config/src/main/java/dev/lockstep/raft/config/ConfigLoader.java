@@ -19,6 +19,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -143,15 +144,22 @@ public final class ConfigLoader {
 
     /** Adds the variables that start with {@code LOCKSTEP_}, except Kubernetes service links. */
     public ConfigLoader environment(Map<String, String> variables) {
-        return environment(variables, ConfigLoader::refuse);
+        return environment(variables, ConfigLoader::refuse, false);
     }
 
     /**
-     * Adds variables from an environment in which other programs use the prefix too.
+     * Adds variables from an environment in which other programs use the prefix too. A start script
+     * may have its own {@code LOCKSTEP_JOIN}, so that counts as unknown unless it is a boolean, and
+     * {@code founders} is set here or by an earlier source.
      *
      * @param onUnknown receives a message for each unknown variable, which is then skipped
      */
     public ConfigLoader environment(Map<String, String> variables, Consumer<String> onUnknown) {
+        return environment(variables, onUnknown, true);
+    }
+
+    private ConfigLoader environment(
+            Map<String, String> variables, Consumer<String> onUnknown, boolean isShared) {
         List<Setting> layer = new ArrayList<>();
         for (Map.Entry<String, String> variable : new TreeMap<>(variables).entrySet()) {
             String name = variable.getKey();
@@ -171,8 +179,35 @@ public final class ConfigLoader {
                 onUnknown.accept(unknown(setting, ENVIRONMENT_PREFIX + nearest));
             }
         }
+        if (isShared) {
+            skipForeignJoin(layer, onUnknown);
+        }
         // A variable is often empty by accident.
         return add(layer, sources + 1, false, setting -> false);
+    }
+
+    /** Releases before 0.10 skipped the variable, so services may run with one of their own. */
+    private void skipForeignJoin(List<Setting> layer, Consumer<String> onUnknown) {
+        boolean hasFounders =
+                Stream.concat(settings.values().stream(), layer.stream())
+                        .anyMatch(setting -> resolve(setting).name().equals("founders"));
+        for (Setting setting : List.copyOf(layer)) {
+            if (resolve(setting).name().equals("join") && !(hasFounders && isBoolean(setting))) {
+                layer.remove(setting);
+                onUnknown.accept(
+                        setting
+                                + ", which applies only as true or false, and with LOCKSTEP_FOUNDERS");
+            }
+        }
+    }
+
+    private static boolean isBoolean(Setting setting) {
+        try {
+            boolean unused = Values.bool(setting.value());
+            return true;
+        } catch (IllegalArgumentException e) {
+            return false;
+        }
     }
 
     /**

@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class FounderKeysTest {
@@ -38,6 +41,37 @@ class FounderKeysTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(loader(ALONE, founders)::load)
                 .withMessageContaining("no cluster to join");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"true", "n2:8080", ""})
+    void sharedEnvironmentCanHaveAnotherProgramsJoinVariable(String value) {
+        List<String> ignored = new ArrayList<>();
+        ConfigLoader loader =
+                HostConfig.loader()
+                        .map(
+                                Map.of(
+                                        "cluster",
+                                        "c",
+                                        "node",
+                                        "n1",
+                                        "peers",
+                                        ALONE,
+                                        "storage.directory",
+                                        "x"))
+                        .environment(Map.of("LOCKSTEP_JOIN", value), ignored::add);
+        assertThatNoException().isThrownBy(loader::load);
+        assertThat(ignored).singleElement().asString().contains("LOCKSTEP_JOIN");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 0", "n2:8080, 1"})
+    void sharedEnvironmentSetsJoinBesideFounders(String value, int ignoredCount) {
+        List<String> ignored = new ArrayList<>();
+        HostConfig.loader()
+                .environment(
+                        Map.of("LOCKSTEP_JOIN", value, "LOCKSTEP_FOUNDERS", "n1"), ignored::add);
+        assertThat(ignored).hasSize(ignoredCount);
     }
 
     @Test
