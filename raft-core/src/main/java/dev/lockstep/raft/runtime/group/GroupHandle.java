@@ -295,9 +295,7 @@ public final class GroupHandle implements SessionGroup {
 
     /** Counts a command that waits for its session like a read, because the leader lacks it. */
     public @Nullable NotDone admitWaiting(int payloadBytes) {
-        return context.counted(
-                admission.admit(
-                        AdmissionControl.Kind.READ, Entry.OVERHEAD_BYTES + (long) payloadBytes));
+        return context.counted(admission.admitWaiting(Entry.OVERHEAD_BYTES + (long) payloadBytes));
     }
 
     /** Adds or removes a command that waits for its session, whatever the limits. */

@@ -32,6 +32,9 @@ public final class AdmissionControl {
     /** A remote leader is tried again after the clients' retry hint divided by this value. */
     private static final int LEADER_RETRY_DIVISOR = 16;
 
+    /** Waiting commands leave space for the pending bytes divided by this value. */
+    private static final int RESERVE_DIVISOR = 8;
+
     private static final AtomicLongFieldUpdater<AdmissionControl> PROPOSED =
             AtomicLongFieldUpdater.newUpdater(AdmissionControl.class, "proposedBytes");
     private static final AtomicLongFieldUpdater<AdmissionControl> OTHER =
@@ -151,6 +154,24 @@ public final class AdmissionControl {
             PROPOSED.addAndGet(this, weight);
         }
         return null;
+    }
+
+    /**
+     * Admits a command that waits for its session, unless that would leave no reserve. A producer
+     * that sends until it is refused then leaves space for the group's other calls.
+     */
+    public @Nullable Overloaded admitWaiting(long weight) {
+        long held = pendingBytes.get();
+        long reserve = held / RESERVE_DIVISOR;
+        RaftOptions options = source.options();
+        if (!pendingBytes.fitsBudget(weight + reserve, false)) {
+            return refusal(Limit.MEMORY);
+        } else if (held + reserve > options.maxPendingBytes()) {
+            return refusal(Limit.GROUP_PENDING);
+        } else if (!pendingBytes.fitsHost(options.hostPendingBytes() - reserve, held, weight)) {
+            return refusal(Limit.HOST_PENDING);
+        }
+        return admit(Kind.READ, weight);
     }
 
     /** Returns the refusal of a read that has no query and no deadline, or null. */

@@ -307,10 +307,14 @@ public final class ClientRuntime {
                 Duration.ofMillis(100));
     }
 
-    /** Counts a command that waits for its session, or returns its refusal. */
+    /**
+     * Counts a command that waits for its session, or returns its refusal. An eighth of the limit
+     * stays free for the client's other calls.
+     */
     @Nullable NotDone admitWaiting(int payloadBytes) {
-        if (pendingBytes.get() >= MAX_PENDING_BYTES) {
-            return tooManyPending(MAX_PENDING_BYTES);
+        long limitBytes = MAX_PENDING_BYTES - MAX_PENDING_BYTES / 8;
+        if (pendingBytes.get() >= limitBytes) {
+            return tooManyPending(limitBytes);
         }
         countWaiting(1, payloadBytes);
         return null;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftException;
+import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RenewingSession;
 import dev.lockstep.raft.spi.Command;
@@ -133,6 +134,21 @@ class SessionWindowTest {
         cluster.waitUntil(
                 "no memory is left charged",
                 () -> group.on(follower).status().backlog().pendingBytes() == 0);
+    }
+
+    @Test
+    void producerThatSendsUntilItIsRefusedLeavesMemoryForOtherCalls() {
+        cluster.options(RaftOptions.defaults().with().maxPendingBytes(1 << 20).build());
+        start(() -> {});
+        var session = open(follower);
+        while (ended() == 1) {
+            send(session, 1);
+        }
+        var read = group.on(follower).read(Payload.wrap(new byte[100_000]));
+        awaitOutcomes();
+        assertThat(outcomes).containsOnlyKeys("done", "OVERLOADED");
+        assertThat(outcomes).containsEntry("OVERLOADED", 1);
+        assertThat(read.join().asLong()).isPositive();
     }
 
     @Test
