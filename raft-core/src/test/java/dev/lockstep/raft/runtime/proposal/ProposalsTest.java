@@ -32,6 +32,7 @@ class ProposalsTest extends ProposalStages {
     private static final long REPLY_TIMEOUT = 40;
 
     private final List<String> ends = new ArrayList<>();
+    private final List<OutcomeUnknown> unknowns = new ArrayList<>();
 
     ProposalsTest() {
         super(REPLY_TIMEOUT);
@@ -61,6 +62,7 @@ class ProposalsTest extends ProposalStages {
         @Override
         public void unknown(OutcomeUnknown why) {
             ends.add(id + " unknown");
+            unknowns.add(why);
         }
     }
 
@@ -453,6 +455,15 @@ class ProposalsTest extends ProposalStages {
         proposals.expire(1_000, null);
         assertThat(ends).hasSize(5);
         assertThat(pendingBytes.get()).isZero();
+    }
+
+    @Test
+    void unknownOutcomeAtClosingDoesNotSayThatNothingWasDone() {
+        add(1, 100);
+        appendNext(at(5, 10));
+        proposals.failAll(new NotDone(NotDone.Reason.CLOSED, "g was closed; nothing was done"));
+        assertThat(unknowns).hasSize(1);
+        assertThat(unknowns.get(0)).hasMessageEndingWith("g was closed");
     }
 
     @Test
