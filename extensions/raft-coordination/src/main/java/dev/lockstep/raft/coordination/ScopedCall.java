@@ -1,6 +1,7 @@
 package dev.lockstep.raft.coordination;
 
 import dev.lockstep.raft.coordination.client.Connection;
+import dev.lockstep.raft.coordination.client.callback.CallbackFuture;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -27,7 +28,11 @@ final class ScopedCall<T extends @Nullable Object> {
             FencedLock lock, Function<? super Permit, ? extends CompletionStage<T>> work) {
         Objects.requireNonNull(work, "work");
         CompletableFuture<Permit> request = lock.acquireAsync();
-        ScopedCall<T> call = new ScopedCall<>(work, request.newIncompleteFuture());
+        CompletableFuture<T> result =
+                request instanceof CallbackFuture<Permit> own
+                        ? own.newSibling()
+                        : request.newIncompleteFuture();
+        ScopedCall<T> call = new ScopedCall<>(work, result);
         Connection.always(call.result, () -> request.cancel(false));
         Connection.when(request, call::run, call.result::completeExceptionally);
         return call.result;

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.coordination.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.lockstep.raft.coordination.FencedLock;
 import dev.lockstep.raft.coordination.LockLostException;
@@ -105,6 +106,23 @@ class ScopedCallSimulationTest {
         assertThat(call).isNotDone();
         work.complete("too late");
         assertThat(failureOf(call)).isInstanceOf(LockLostException.class);
+    }
+
+    @Test
+    void waitThatWouldDeadlockIsRefusedAndLeavesNothingHeld() {
+        work.complete("done");
+        CompletableFuture<Throwable> waiting =
+                client.coordination()
+                        .map("m")
+                        .getAsync("k")
+                        .thenApply(
+                                value -> catchThrowable(lock.withLockAsync(permit -> work)::get));
+        assertThat(failureOf(waiting)).isNull();
+        assertThat(waiting.join())
+                .isInstanceOf(IllegalStateException.class)
+                .hasMessageContaining("would deadlock");
+        simulation.pass(Duration.ofMillis(100));
+        assertThat(isLocked()).isFalse();
     }
 
     @Test

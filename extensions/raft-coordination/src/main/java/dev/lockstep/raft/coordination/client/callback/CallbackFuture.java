@@ -76,6 +76,14 @@ public final class CallbackFuture<T> extends ManagedFuture<T> {
         return ManagedFuture.completed(true).thenCompose(started -> shared);
     }
 
+    /**
+     * Returns a future that another callback of this client completes. Unlike a derived future, it
+     * refuses a wait that would deadlock.
+     */
+    public <U> CompletableFuture<U> newSibling() {
+        return new CallbackFuture<>(callbacks);
+    }
+
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {
         return new CallbackFuture<>(callbacks, source, true);
