@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  * future, so a cancellation cannot lose it.
  */
 final class ScopedCall<T extends @Nullable Object> {
+    private static final String DURING_WORK =
+            "another holder may have run, so check the work done under it";
+
     private final Function<? super Permit, ? extends CompletionStage<T>> work;
     private final CompletableFuture<T> result;
 
@@ -40,7 +43,7 @@ final class ScopedCall<T extends @Nullable Object> {
 
     private void run(Permit permit) {
         if (result.isDone() || !permit.isHeld()) {
-            release(permit, null, null);
+            release(permit, null, lossOf(permit, "the function did not run"));
             return;
         }
         CompletionStage<T> stage;
@@ -55,7 +58,7 @@ final class ScopedCall<T extends @Nullable Object> {
     }
 
     private void release(Permit permit, @Nullable T value, @Nullable Throwable thrown) {
-        Throwable failure = thrown == null ? lossOf(permit) : unwrap(thrown);
+        Throwable failure = thrown == null ? lossOf(permit, DURING_WORK) : unwrap(thrown);
         Connection.always(
                 permit.releaseAsync(),
                 () -> {
@@ -72,7 +75,7 @@ final class ScopedCall<T extends @Nullable Object> {
         return thrown instanceof CompletionException && cause != null ? cause : thrown;
     }
 
-    private static @Nullable LockLostException lossOf(Permit permit) {
+    private static @Nullable LockLostException lossOf(Permit permit, String effect) {
         if (permit.isHeld()
                 || (permit instanceof Permits.Handle own && own.wasReleasedByHolder())) {
             return null;
@@ -84,6 +87,7 @@ final class ScopedCall<T extends @Nullable Object> {
                         + (permit instanceof Permits.Handle own
                                 ? " because " + own.lossReason()
                                 : "")
-                        + "; another holder may have run, so check the work done under it");
+                        + "; "
+                        + effect);
     }
 }

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import dev.lockstep.raft.coordination.FencedLock;
 import dev.lockstep.raft.coordination.LockLostException;
 import dev.lockstep.raft.coordination.Permit;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -96,6 +98,28 @@ class ScopedCallSimulationTest {
                 .isSameAs(thrown);
         assertThat(failureOf(lock.withLockAsync(permit -> null))).hasMessageContaining("no stage");
         assertThat(isLocked()).isFalse();
+    }
+
+    @Test
+    void lossBeforeTheWorkSaysThatNothingRan() {
+        CompletableFuture<Permit> granted = lock.acquireAsync();
+        simulation.await("the grant", granted::isDone);
+        client.link.cut();
+        simulation.await("the lock is lost", granted.join().lost()::isDone);
+        InvocationHandler lateGrant =
+                (proxy, method, arguments) ->
+                        method.isDefault()
+                                ? InvocationHandler.invokeDefault(proxy, method, arguments)
+                                : granted;
+        FencedLock late =
+                (FencedLock)
+                        Proxy.newProxyInstance(
+                                getClass().getClassLoader(),
+                                new Class<?>[] {FencedLock.class},
+                                lateGrant);
+        assertThat(failureOf(late.withLockAsync(permit -> work)))
+                .isInstanceOf(LockLostException.class)
+                .hasMessageEndingWith("the function did not run");
     }
 
     @Test
