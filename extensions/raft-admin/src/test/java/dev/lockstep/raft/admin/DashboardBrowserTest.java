@@ -262,7 +262,6 @@ class DashboardBrowserTest {
                     const edit = JSON.stringify(findings ?? null);
                     cluster.nodes.forEach(({ info }) => info?.ready && (info.ready = edit));
                   } else if (url.startsWith('v1/doctor')) {
-                    if (window.editedFindings) delete cluster.causes;
                     cluster.findings = window.editedFindings ?? cluster.findings;
                   }
                   return JSON.stringify(cluster).replace(/\\bn[123]\\b/g, '$&%s')

@@ -35,7 +35,7 @@ export function uncheckedCount(all) {
  * than the page's other requests.
  * @param {import('./api.js').ClusterInfo} cluster
  */
-export async function refreshFindings({ nodes, unavailableGroups }) {
+export async function refreshFindings({ nodes, unavailableGroups, outage }) {
   const states = JSON.stringify([unavailableGroups, nodes.map(node => [node.state, node.error, node.info?.ready])]);
   if (asking || (states === askedFor && Date.now() - askedAt < POLL_MILLIS)) return;
   [asking, askedFor, askedAt] = [true, states, Date.now()];
@@ -44,8 +44,9 @@ export async function refreshFindings({ nodes, unavailableGroups }) {
     const diagnosis = await get('doctor');
     /** @param {string} severity */
     const having = severity => diagnosis.findings.filter(each => each.severity === severity);
-    // Behind a balancer, a node before 0.10 may respond.
-    const alarms = diagnosis.causes?.map(({ finding, consequences }) => ({ ...finding, consequences }))
+    // Findings are folded only below the headline of an outage. Behind a balancer, a node before 0.10 may respond.
+    const causes = outage ? diagnosis.causes : undefined;
+    const alarms = causes?.map(({ finding, consequences }) => ({ ...finding, consequences }))
       ?? ['CRITICAL', 'WARNING'].flatMap(having);
     latest = [...alarms, ...having('NOT_CHECKED')];
   } catch (error) {
