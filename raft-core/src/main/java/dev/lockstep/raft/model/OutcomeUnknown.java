@@ -12,6 +12,7 @@ public non-sealed class OutcomeUnknown extends RaftException {
 
     /** Creates an exception with a detail message. */
     public OutcomeUnknown(String message) {
-        super(message);
+        // Many messages quote the refusal of a later attempt, or of the calls that were not sent.
+        super(String.valueOf(message).replace("; nothing was done", ""));
     }
 }

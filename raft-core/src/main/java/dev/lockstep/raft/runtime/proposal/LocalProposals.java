@@ -328,13 +328,13 @@ public final class LocalProposals {
     public void failAll(NotDone ifNotExposed) {
         deliverResults();
         forwarded.clear();
-        String cause = String.valueOf(ifNotExposed.getMessage()).replace("; nothing was done", "");
         for (Proposal oldest = unfinished.oldest(); oldest != null; oldest = unfinished.oldest()) {
             if (oldest.exposed) {
                 finish(
                         oldest,
                         new OutcomeUnknown(
-                                "this replica stopped before the outcome was known: " + cause));
+                                "this replica stopped before the outcome was known: "
+                                        + ifNotExposed.getMessage()));
             } else {
                 finish(oldest, ifNotExposed);
             }
