@@ -196,7 +196,8 @@ public final class ConfigLoader {
                 layer.remove(setting);
                 onUnknown.accept(
                         setting
-                                + ", which applies only as true or false, and with LOCKSTEP_FOUNDERS");
+                                + ", which applies only as true or false, and if the environment or"
+                                + " a file sets founders");
             }
         }
     }
