@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class CutTest {
     private static final Pattern REPLICA = Pattern.compile("group '(\\w+)'\\n  replica (\\S+)");
+    private static final Pattern DAMAGED_ENTRY = Pattern.compile("group 'sum': entry \\d+:(\\d+)");
 
     @TempDir Path root;
 
@@ -121,6 +122,14 @@ class CutTest {
             assertThat(verified.out())
                     .contains("LOG_CORRUPT")
                     .contains("group 'sum': entry " + last.term() + ":" + (last.index() - 3));
+            // A slow disk puts earlier entries into the damaged block too.
+            long firstDamaged =
+                    DAMAGED_ENTRY
+                            .matcher(verified.out())
+                            .results()
+                            .mapToLong(entry -> Long.parseLong(entry.group(1)))
+                            .min()
+                            .orElseThrow();
             Result inspected = Tool.run("inspect", at("n1"));
             assertThat(inspected.exit()).isEqualTo(StorageCommand.CORRUPT);
             assertThat(inspected.out()).contains("DAMAGED in 1 places");
@@ -151,7 +160,7 @@ class CutTest {
             assertThat(Tool.run("verify", at("new")).exit()).isEqualTo(0);
             assertThat(replicaOf("sum", at("new"))).isNotEqualTo(sum);
             assertThat(Tool.run("inspect", at("new")).out())
-                    .contains("to " + (last.index() - 4) + ", after");
+                    .containsPattern("(?s)group 'sum'.*to " + (firstDamaged - 1) + ", after");
             rejoin(cluster, List.of("sum", "other"));
         }
     }
