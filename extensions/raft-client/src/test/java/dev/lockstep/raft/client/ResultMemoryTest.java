@@ -250,17 +250,13 @@ class ResultMemoryTest {
         start();
         String address = cluster.serve("a", ClientServer.builder());
         for (int i = 0; i < 20; i++) {
-            Socket socket = connect(address);
-            for (int id = 1; id <= 50; id++) {
-                socket.getOutputStream()
-                        .write(
-                                frame(
-                                        id,
-                                        new Request.Read(
-                                                "g", ReadLevel.LOCAL, Payload.of(1 << 20))));
-            }
+            connect(address);
         }
-        until(() -> cluster.hosts.get("a").memory().freeBytes(MemoryUse.RESULTS) <= 0);
+        // The kernel takes a socket's first responses, which frees their memory. The clients
+        // therefore keep sending until the budget stays full and the server drops one of them.
+        AtomicInteger ids = new AtomicInteger(1);
+        Request read = new Request.Read("g", ReadLevel.LOCAL, Payload.of(1 << 20));
+        until(() -> !sendOnEachSocket(frame(ids.incrementAndGet(), read)));
         GroupClient healthy = cluster.remote(seeded(address));
         assertThat(failure(healthy.propose(SMALL))).isNull();
         assertThat(burst(5, () -> healthy.read(LARGE))).allMatch(call -> failure(call) == null);
@@ -286,6 +282,18 @@ class ResultMemoryTest {
         }
         assertThat(failure(large)).isNull();
         until(() -> used(host, MemoryUse.INCOMING) == 0);
+    }
+
+    /** Returns false if the server has closed one of the connections. */
+    private boolean sendOnEachSocket(byte[] frame) {
+        try {
+            for (Socket socket : sockets) {
+                socket.getOutputStream().write(frame);
+            }
+            return true;
+        } catch (IOException closed) {
+            return false;
+        }
     }
 
     private Socket connect(String server) throws IOException {
