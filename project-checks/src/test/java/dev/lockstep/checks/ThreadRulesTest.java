@@ -50,14 +50,26 @@ class ThreadRulesTest {
         calls = List.of();
     }
 
+    /**
+     * Any caller can start a thread of these packages, which then serves other callers or hosts.
+     */
     @Test
-    void noThreadInheritsThreadLocals() {
+    void sharedThreadsInheritNoThreadLocals() {
+        List<String> packages =
+                List.of(
+                        ".raft.client.routing.",
+                        ".raft.concurrent.",
+                        ".raft.coordination.",
+                        ".raft.rocksdb.",
+                        ".raft.runtime.subscription.",
+                        ".raft.shards.",
+                        ".raft.storage.");
         assertThat(
                         find(
                                 call ->
                                         createsInheritingThreads(call)
-                                                && !isFrom(call, ".netty.platform.NetworkThreads")
-                                                && !isFrom(call, ".raft.testkit.")))
+                                                && packages.stream()
+                                                        .anyMatch(name -> isFrom(call, name))))
                 .isEmpty();
     }
 

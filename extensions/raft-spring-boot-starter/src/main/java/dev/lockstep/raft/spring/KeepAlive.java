@@ -53,7 +53,7 @@ final class KeepAlive implements ApplicationListener<ApplicationReadyEvent>, Aut
         FailureWatch watch = new FailureWatch(Thread.currentThread());
         Thread.currentThread().setUncaughtExceptionHandler(watch);
         main = watch;
-        Thread started = StarterThreads.create(() -> hold(watch), THREAD);
+        Thread started = new Thread(() -> hold(watch), THREAD);
         started.setDaemon(false);
         started.start();
         thread = started;

@@ -22,7 +22,7 @@ final class LeadershipEvents implements SmartLifecycle, RaftListener, AutoClosea
     private final ExecutorService thread =
             Executors.newSingleThreadExecutor(
                     task -> {
-                        Thread created = StarterThreads.create(task, "spring-leadership-events");
+                        Thread created = new Thread(task, "spring-leadership-events");
                         created.setDaemon(true);
                         return created;
                     });

@@ -17,7 +17,7 @@ final class LivenessReporter implements ApplicationListener<ApplicationReadyEven
     /** The shortest period of a Kubernetes probe. */
     private static final long POLL_MILLIS = 1000;
 
-    private final Thread thread = StarterThreads.create(this::watch, "spring-lockstep-liveness");
+    private final Thread thread = new Thread(this::watch, "spring-lockstep-liveness");
     private final RaftHost host;
     private final ApplicationEventPublisher publisher;
 

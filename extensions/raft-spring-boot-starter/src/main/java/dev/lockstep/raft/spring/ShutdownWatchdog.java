@@ -32,7 +32,7 @@ final class ShutdownWatchdog
 
     private final ApplicationContext context;
     private final Coordination coordination;
-    private final Thread thread = StarterThreads.create(this::watch, "spring-shutdown-watchdog");
+    private final Thread thread = new Thread(this::watch, "spring-shutdown-watchdog");
 
     ShutdownWatchdog(ApplicationContext context, Coordination coordination) {
         this.context = context;

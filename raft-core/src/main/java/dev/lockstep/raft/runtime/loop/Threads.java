@@ -1,6 +1,5 @@
 package dev.lockstep.raft.runtime.loop;
 
-import dev.lockstep.raft.concurrent.PlatformThread;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.Workers;
@@ -21,7 +20,8 @@ public final class Threads implements Workers {
     }
 
     public static Thread startDaemon(String name, Runnable task) {
-        Thread thread = PlatformThread.newDaemon(name, task);
+        Thread thread = new Thread(task, name);
+        thread.setDaemon(true);
         thread.start();
         return thread;
     }

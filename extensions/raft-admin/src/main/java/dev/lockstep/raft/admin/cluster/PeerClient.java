@@ -64,7 +64,7 @@ public final class PeerClient implements AutoCloseable {
     @SuppressWarnings("deprecation") // Netty 4.1 has no replacement
     private final EventLoopGroup loop =
             new io.netty.channel.nio.NioEventLoopGroup(
-                    1, NetworkThreads.forEventLoop("lockstep-admin-peers"));
+                    1, NetworkThreads.forClientLoop("lockstep-admin-peers"));
 
     /** Name lookups block, and that of a dead peer must not delay the others. */
     private final ExecutorService lookups =

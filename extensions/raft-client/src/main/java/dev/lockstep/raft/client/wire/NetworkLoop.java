@@ -5,6 +5,7 @@ import dev.lockstep.raft.transport.netty.platform.Nonces;
 import dev.lockstep.raft.transport.netty.platform.SocketBackend;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
 import io.netty.channel.EventLoopGroup;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
@@ -34,15 +35,19 @@ public final class NetworkLoop implements Executor {
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean scheduled = new AtomicBoolean();
 
-    /** Creates the loop, and reloads {@code tls} periodically. */
+    /** Creates a client's loop, and reloads {@code tls} periodically. */
     public NetworkLoop(String name, @Nullable ClientPortTls tls) {
-        this(name, tls, false);
+        this(name, tls, false, NetworkThreads.forClientLoop(name));
     }
 
-    /** Creates a loop that, with {@code nio}, serves NIO sockets even where epoll is available. */
+    /** Creates a server's loop. With {@code nio} it serves NIO sockets even where epoll exists. */
     public NetworkLoop(String name, @Nullable ClientPortTls tls, boolean nio) {
+        this(name, tls, nio, new DefaultThreadFactory(name, true));
+    }
+
+    private NetworkLoop(
+            String name, @Nullable ClientPortTls tls, boolean nio, ThreadFactory threads) {
         this.name = name;
-        ThreadFactory threads = NetworkThreads.forEventLoop(name);
         group =
                 nio
                         ? SocketBackend.newNioLoop(threads, this::failed)

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.transport.netty.platform;
 
+import io.netty.util.concurrent.FastThreadLocalThread;
 import io.netty.util.concurrent.Future;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.Consumer;
@@ -28,7 +29,7 @@ public final class LoopThread implements ThreadFactory {
 
     @Override
     public Thread newThread(Runnable loop) {
-        return NetworkThreads.launcher(() -> run(loop), name);
+        return new FastThreadLocalThread(() -> run(loop), name);
     }
 
     private void run(Runnable loop) {

@@ -4,16 +4,13 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import java.util.concurrent.ThreadFactory;
 
-/**
- * Creates threads that have their creator's context class loader but none of its inheritable thread
- * locals. The creator is whichever caller first needs the thread, and the thread serves them all.
- */
+/** Creates the threads of transports, servers and clients. */
 public final class NetworkThreads {
     private NetworkThreads() {}
 
     /** Creates a daemon for work that may block. */
     public static Thread daemon(Runnable task, String name) {
-        Thread thread = plain(task, name);
+        Thread thread = new Thread(task, name);
         thread.setDaemon(true);
         return thread;
     }
@@ -26,13 +23,16 @@ public final class NetworkThreads {
         return new DefaultThreadFactory(poolName, true) {
             @Override
             protected Thread newThread(Runnable task, String name) {
-                return plain(task, name);
+                return new Thread(task, name);
             }
         };
     }
 
-    /** Returns a factory of numbered daemons that suits only an event loop group. */
-    public static ThreadFactory forEventLoop(String poolName) {
+    /**
+     * Returns a factory of numbered daemons for a client's event loop group. They inherit no thread
+     * locals, because the first caller starts the loop, which then serves all callers.
+     */
+    public static ThreadFactory forClientLoop(String poolName) {
         return new DefaultThreadFactory(poolName, true) {
             @Override
             protected Thread newThread(Runnable loop, String name) {
@@ -46,8 +46,11 @@ public final class NetworkThreads {
      * a {@link FastThreadLocalThread}, which always inherits, so its parent must have no thread
      * locals. An event loop adopts whichever thread runs it, so the caller need not wait.
      */
-    static Thread launcher(Runnable loop, String name) {
-        return plain(() -> launch(loop, name), "lockstep-launcher");
+    private static Thread launcher(Runnable loop, String name) {
+        Thread thread = new Thread(null, () -> launch(loop, name), "lockstep-launcher", 0, false);
+        // Later JDKs than 17 give such a thread the system class loader.
+        thread.setContextClassLoader(Thread.currentThread().getContextClassLoader());
+        return thread;
     }
 
     private static void launch(Runnable loop, String name) {
@@ -58,12 +61,5 @@ public final class NetworkThreads {
             Thread.currentThread().setName(name);
             loop.run();
         }
-    }
-
-    private static Thread plain(Runnable task, String name) {
-        Thread thread = new Thread(null, task, name, 0, false);
-        // Later JDKs than 17 give such a thread the system class loader.
-        thread.setContextClassLoader(Thread.currentThread().getContextClassLoader());
-        return thread;
     }
 }
