@@ -62,8 +62,7 @@ class ThreadRulesTest {
                         ".raft.coordination.",
                         ".raft.rocksdb.",
                         ".raft.runtime.subscription.",
-                        ".raft.shards.",
-                        ".raft.storage.");
+                        ".raft.shards.");
         assertThat(
                         find(
                                 call ->

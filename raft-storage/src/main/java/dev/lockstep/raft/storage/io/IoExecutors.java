@@ -74,10 +74,8 @@ public record IoExecutors(Executor preparing, Predicate<Runnable> writing, int m
         }
     }
 
-    /** Creates a daemon with the caller's context class loader but none of its thread locals. */
-    public static Thread thread(Runnable work, String name) {
-        Thread thread = new Thread(null, work, name, 0, false);
-        thread.setContextClassLoader(Thread.currentThread().getContextClassLoader());
+    private static Thread thread(Runnable work, String name) {
+        Thread thread = new Thread(work, name);
         thread.setDaemon(true);
         return thread;
     }

@@ -2,7 +2,6 @@ package dev.lockstep.raft.storage.wal;
 
 import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.spi.LogStore;
-import dev.lockstep.raft.storage.io.IoExecutors;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.concurrent.Callable;
@@ -36,7 +35,7 @@ public final class OpeningThread {
                         result.completeExceptionally(e);
                     }
                 };
-        IoExecutors.thread(task, "lockstep-wal-open").start();
+        new Thread(task, "lockstep-wal-open").start();
         LogStore store = join(result);
         if (Thread.interrupted()) {
             try (store) {
