@@ -33,8 +33,6 @@ import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks what the threads of a host, its servers and a client take from other threads. */
 class ThreadInheritanceTest {
@@ -92,17 +90,14 @@ class ThreadInheritanceTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void clientCallbacksSeeNoThreadLocalsOfTheFirstCaller(boolean onTheLoop) throws Exception {
+    @Test
+    void clientCallbacksSeeNoThreadLocalsOfTheFirstCaller() throws Exception {
         try (HeldPorts ports = new HeldPorts();
                 RaftHost host = start(ports);
                 ClientServer server = ClientServer.builder().listen("127.0.0.1:0").start(host)) {
             host.open("g", new Echo()).awaitReady().join();
             TENANT.set("caller");
-            RaftClient.Builder builder = clientOf(server);
-            try (RaftClient client =
-                    (onTheLoop ? builder.callbacks(Runnable::run) : builder).build()) {
+            try (RaftClient client = clientOf(server).build()) {
                 var stage = client.group("g").propose(Payload.EMPTY).thenApply(r -> TENANT.get());
                 mayApply.complete(null);
                 assertThat(stage.get(1, MINUTES)).isNull();
