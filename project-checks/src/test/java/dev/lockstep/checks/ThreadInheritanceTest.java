@@ -91,16 +91,17 @@ class ThreadInheritanceTest {
     }
 
     @Test
-    void clientCallbacksSeeNoThreadLocalsOfTheFirstCaller() throws Exception {
+    void clientCallbacksSeeTheThreadLocalsOfTheBuilderAndNotOfTheFirstCaller() throws Exception {
         try (HeldPorts ports = new HeldPorts();
                 RaftHost host = start(ports);
                 ClientServer server = ClientServer.builder().listen("127.0.0.1:0").start(host)) {
             host.open("g", new Echo()).awaitReady().join();
-            TENANT.set("caller");
+            TENANT.set("application");
             try (RaftClient client = clientOf(server).build()) {
+                TENANT.set("caller");
                 var stage = client.group("g").propose(Payload.EMPTY).thenApply(r -> TENANT.get());
                 mayApply.complete(null);
-                assertThat(stage.get(1, MINUTES)).isNull();
+                assertThat(stage.get(1, MINUTES)).isEqualTo("application");
             }
         }
     }

@@ -57,7 +57,6 @@ class ThreadRulesTest {
     void sharedThreadsInheritNoThreadLocals() {
         List<String> packages =
                 List.of(
-                        ".raft.client.routing.",
                         ".raft.concurrent.",
                         ".raft.coordination.",
                         ".raft.rocksdb.",

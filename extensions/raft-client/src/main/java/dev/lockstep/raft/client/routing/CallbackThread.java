@@ -1,12 +1,11 @@
 package dev.lockstep.raft.client.routing;
 
 import dev.lockstep.raft.client.wire.NetworkLoop;
-import dev.lockstep.raft.concurrent.PlatformThread;
 import dev.lockstep.raft.transport.netty.platform.LogThrottle;
+import dev.lockstep.raft.transport.netty.platform.NetworkThreads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedTransferQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -25,7 +24,7 @@ final class CallbackThread {
     private final @Nullable Executor application;
 
     /** Its queue is lock-free, because callers submit tasks too. */
-    private final ExecutorService executor =
+    private final ThreadPoolExecutor executor =
             new ThreadPoolExecutor(
                     1, 1, 0, TimeUnit.SECONDS, new LinkedTransferQueue<>(), this::newThread);
 
@@ -43,10 +42,12 @@ final class CallbackThread {
     CallbackThread(NetworkLoop loop, @Nullable Executor application) {
         this.loop = loop;
         this.application = application;
+        // Callbacks see the thread locals of the client's builder, not those of its first caller.
+        executor.prestartCoreThread();
     }
 
     private Thread newThread(Runnable task) {
-        Thread created = PlatformThread.newDaemon("lockstep-client-callbacks", task);
+        Thread created = NetworkThreads.daemon(task, "lockstep-client-callbacks");
         thread = created;
         return created;
     }

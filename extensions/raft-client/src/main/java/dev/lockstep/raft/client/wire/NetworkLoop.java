@@ -37,17 +37,15 @@ public final class NetworkLoop implements Executor {
 
     /** Creates a client's loop, and reloads {@code tls} periodically. */
     public NetworkLoop(String name, @Nullable ClientPortTls tls) {
-        this(name, tls, false, NetworkThreads.forClientLoop(name));
+        this(name, tls, false);
+        // Starts the thread now, so that it does not inherit the first caller's thread locals.
+        group.execute(() -> {});
     }
 
     /** Creates a server's loop. With {@code nio} it serves NIO sockets even where epoll exists. */
     public NetworkLoop(String name, @Nullable ClientPortTls tls, boolean nio) {
-        this(name, tls, nio, new DefaultThreadFactory(name, true));
-    }
-
-    private NetworkLoop(
-            String name, @Nullable ClientPortTls tls, boolean nio, ThreadFactory threads) {
         this.name = name;
+        ThreadFactory threads = new DefaultThreadFactory(name, true);
         group =
                 nio
                         ? SocketBackend.newNioLoop(threads, this::failed)

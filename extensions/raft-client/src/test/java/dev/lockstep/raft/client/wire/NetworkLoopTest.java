@@ -10,13 +10,14 @@ class NetworkLoopTest {
     private static final InheritableThreadLocal<String> TENANT = new InheritableThreadLocal<>();
 
     @Test
-    void clientLoopKeepsNoThreadLocalsOfItsFirstCaller() throws Exception {
+    void clientLoopInheritsFromItsCreatorAndNotItsFirstCaller() throws Exception {
+        TENANT.set("application");
         NetworkLoop loop = new NetworkLoop("test", null);
         TENANT.set("caller");
         try {
             CompletableFuture<String> seen = new CompletableFuture<>();
             loop.execute(() -> seen.complete(TENANT.get()));
-            assertThat(seen.get(1, MINUTES)).isNull();
+            assertThat(seen.get(1, MINUTES)).isEqualTo("application");
         } finally {
             TENANT.remove();
             loop.close(() -> {});
