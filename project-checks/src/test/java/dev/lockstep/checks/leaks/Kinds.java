@@ -79,6 +79,13 @@ final class Kinds {
     /** An index that no group reaches. */
     private static final long FAR = Long.MAX_VALUE / 2;
 
+    /**
+     * A host cannot tell a remote subscriber that ended after a page from one that will call again,
+     * so it keeps the position. {@code EventMemoryTest} and {@code EvictedTopicsTest} check the
+     * limits of this table. Local subscribers get no such allowance.
+     */
+    private static final String SUBSCRIBER_POSITIONS = "EvictedTopics.absent";
+
     private final List<Kind> kinds = new ArrayList<>();
 
     private interface Use<T> {
@@ -337,6 +344,7 @@ final class Kinds {
                 },
                 LeaderElection.Candidate.class,
                 LeaderElection.Observation.class);
+        keeps(SUBSCRIBER_POSITIONS);
         onCoordination(
                 "watch, observer and registration",
                 (client, name) -> {
@@ -351,11 +359,11 @@ final class Kinds {
                     registration.close();
                 },
                 Registration.class);
-        keeps("EvictedTopics.absent"); // limited; a remote watch may close with a page in flight
+        keeps(SUBSCRIBER_POSITIONS);
         onCoordination(
                 "watch of keys that never change",
                 (client, name) -> end(client.map("idle").watch(name, change -> {})));
-        keeps("EvictedTopics.absent");
+        keeps(SUBSCRIBER_POSITIONS);
         onCoordination(
                 "cancelled, timed-out and released waits for a latch",
                 (client, name) -> {
@@ -368,6 +376,7 @@ final class Kinds {
                     latch.countDown();
                     released.join();
                 });
+        keeps(SUBSCRIBER_POSITIONS);
         onCoordination(
                 "rate limiter",
                 (client, name) -> client.rateLimiter(name, 1, 1, Duration.ofMillis(50)).acquire(1));
@@ -403,7 +412,7 @@ final class Kinds {
                 RaftClient.class);
         // A disconnected subscriber may return. A session that was closed through another host
         // is remembered on this one until its timeout, or until its client nears the limit.
-        keeps("EvictedTopics.absent", "ClientQuota.sessionDeadlines");
+        keeps(SUBSCRIBER_POSITIONS, "ClientQuota.sessionDeadlines");
         heavy(
                 "host with a server and a client",
                 (on, name) -> {
