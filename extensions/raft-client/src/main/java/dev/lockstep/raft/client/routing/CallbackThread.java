@@ -1,11 +1,12 @@
 package dev.lockstep.raft.client.routing;
 
 import dev.lockstep.raft.client.wire.NetworkLoop;
+import dev.lockstep.raft.client.wire.PreparedThreadFactory;
 import dev.lockstep.raft.transport.netty.platform.LogThrottle;
-import dev.lockstep.raft.transport.netty.platform.NetworkThreads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedTransferQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -24,9 +25,14 @@ final class CallbackThread {
     private final @Nullable Executor application;
 
     /** Its queue is lock-free, because callers submit tasks too. */
-    private final ThreadPoolExecutor executor =
+    private final ExecutorService executor =
             new ThreadPoolExecutor(
-                    1, 1, 0, TimeUnit.SECONDS, new LinkedTransferQueue<>(), this::newThread);
+                    1,
+                    1,
+                    0,
+                    TimeUnit.SECONDS,
+                    new LinkedTransferQueue<>(),
+                    new PreparedThreadFactory(group -> task -> newThread(group, task)));
 
     private volatile @Nullable Thread thread;
     private final AtomicLong finished = new AtomicLong();
@@ -42,12 +48,13 @@ final class CallbackThread {
     CallbackThread(NetworkLoop loop, @Nullable Executor application) {
         this.loop = loop;
         this.application = application;
-        // Callbacks see the thread locals of the client's builder, not those of its first caller.
-        executor.prestartCoreThread();
     }
 
-    private Thread newThread(Runnable task) {
-        Thread created = NetworkThreads.daemon(task, "lockstep-client-callbacks");
+    @SuppressWarnings("ThreadPriorityCheck") // The builder may be a background thread.
+    private Thread newThread(ThreadGroup group, Runnable task) {
+        Thread created = new Thread(group, task, "lockstep-client-callbacks");
+        created.setDaemon(true);
+        created.setPriority(Thread.NORM_PRIORITY);
         thread = created;
         return created;
     }

@@ -37,15 +37,17 @@ public final class NetworkLoop implements Executor {
 
     /** Creates a client's loop, and reloads {@code tls} periodically. */
     public NetworkLoop(String name, @Nullable ClientPortTls tls) {
-        this(name, tls, false);
-        // Starts the thread now, so that it does not inherit the first caller's thread locals.
-        group.execute(() -> {});
+        this(name, tls, false, new PreparedThreadFactory(group -> daemons(name, group)));
     }
 
     /** Creates a server's loop. With {@code nio} it serves NIO sockets even where epoll exists. */
     public NetworkLoop(String name, @Nullable ClientPortTls tls, boolean nio) {
+        this(name, tls, nio, daemons(name, null));
+    }
+
+    private NetworkLoop(
+            String name, @Nullable ClientPortTls tls, boolean nio, ThreadFactory threads) {
         this.name = name;
-        ThreadFactory threads = new DefaultThreadFactory(name, true);
         group =
                 nio
                         ? SocketBackend.newNioLoop(threads, this::failed)
@@ -58,6 +60,10 @@ public final class NetworkLoop implements Executor {
                     tlsWork.scheduleWithFixedDelay(
                             tls::reload, millis, millis, TimeUnit.MILLISECONDS);
         }
+    }
+
+    private static ThreadFactory daemons(String name, @Nullable ThreadGroup group) {
+        return new DefaultThreadFactory(name, true, Thread.NORM_PRIORITY, group);
     }
 
     public EventLoopGroup group() {
