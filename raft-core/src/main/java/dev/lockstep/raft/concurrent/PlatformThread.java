@@ -34,7 +34,10 @@ public final class PlatformThread {
      */
     public static Thread newDaemon(String name, Runnable task) {
         Thread thread = new Thread(null, task, name, 0, false);
-        thread.setContextClassLoader(Thread.currentThread().getContextClassLoader());
+        ClassLoader loader = Thread.currentThread().getContextClassLoader();
+        if (thread.getContextClassLoader() != loader) { // a security manager may forbid the call
+            thread.setContextClassLoader(loader);
+        }
         thread.setDaemon(true);
         return thread;
     }
