@@ -107,21 +107,20 @@ class ThreadInheritanceTest {
     }
 
     @Test
-    @SuppressWarnings({"removal", "ThreadPriorityCheck"}) // An application on Java 17 may do both.
-    void clientTakesNoClassLoaderPriorityOrThreadGroupFromItsBuilder() throws Exception {
+    @SuppressWarnings("ThreadPriorityCheck") // The builder is a background thread.
+    void clientTakesTheThreadGroupButNotTheClassLoaderOrPriorityOfItsBuilder() throws Exception {
         try (HeldPorts ports = new HeldPorts();
                 RaftHost host = start(ports);
                 ClientServer server = ClientServer.builder().listen("127.0.0.1:0").start(host)) {
             host.open("g", new Echo()).awaitReady().join();
             FutureTask<RaftClient> building = new FutureTask<>(clientOf(server)::build);
-            ThreadGroup group = new ThreadGroup("start-up");
+            ThreadGroup group = new ThreadGroup("service");
             Thread builder = new Thread(group, building);
             builder.setContextClassLoader(ClassLoader.getPlatformClassLoader());
             builder.setPriority(Thread.MIN_PRIORITY);
             builder.start();
             builder.join();
             try (RaftClient client = building.get()) {
-                group.destroy();
                 var stage =
                         client.group("g")
                                 .propose(Payload.EMPTY)
@@ -130,6 +129,7 @@ class ThreadInheritanceTest {
                 Thread callbacks = stage.get(1, MINUTES);
 
                 assertThat(callbacks.getName()).isEqualTo("lockstep-client-callbacks");
+                assertThat(callbacks.getThreadGroup()).isSameAs(group);
                 assertThat(callbacks.getContextClassLoader())
                         .isSameAs(Thread.currentThread().getContextClassLoader());
                 assertThat(callbacks.getPriority()).isEqualTo(Thread.NORM_PRIORITY);

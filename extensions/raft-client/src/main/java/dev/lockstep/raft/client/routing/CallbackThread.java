@@ -3,6 +3,7 @@ package dev.lockstep.raft.client.routing;
 import dev.lockstep.raft.client.wire.NetworkLoop;
 import dev.lockstep.raft.client.wire.PreparedThreadFactory;
 import dev.lockstep.raft.transport.netty.platform.LogThrottle;
+import dev.lockstep.raft.transport.netty.platform.NetworkThreads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -32,7 +33,7 @@ final class CallbackThread {
                     0,
                     TimeUnit.SECONDS,
                     new LinkedTransferQueue<>(),
-                    new PreparedThreadFactory(group -> task -> newThread(group, task)));
+                    new PreparedThreadFactory(this::newThread));
 
     private volatile @Nullable Thread thread;
     private final AtomicLong finished = new AtomicLong();
@@ -51,9 +52,8 @@ final class CallbackThread {
     }
 
     @SuppressWarnings("ThreadPriorityCheck") // The builder may be a background thread.
-    private Thread newThread(ThreadGroup group, Runnable task) {
-        Thread created = new Thread(group, task, "lockstep-client-callbacks");
-        created.setDaemon(true);
+    private Thread newThread(Runnable task) {
+        Thread created = NetworkThreads.daemon(task, "lockstep-client-callbacks");
         created.setPriority(Thread.NORM_PRIORITY);
         thread = created;
         return created;

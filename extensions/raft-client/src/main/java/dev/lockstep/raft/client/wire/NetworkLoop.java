@@ -37,12 +37,12 @@ public final class NetworkLoop implements Executor {
 
     /** Creates a client's loop, and reloads {@code tls} periodically. */
     public NetworkLoop(String name, @Nullable ClientPortTls tls) {
-        this(name, tls, false, new PreparedThreadFactory(group -> daemons(name, group)));
+        this(name, tls, false, new PreparedThreadFactory(new DefaultThreadFactory(name, true)));
     }
 
     /** Creates a server's loop. With {@code nio} it serves NIO sockets even where epoll exists. */
     public NetworkLoop(String name, @Nullable ClientPortTls tls, boolean nio) {
-        this(name, tls, nio, daemons(name, null));
+        this(name, tls, nio, new DefaultThreadFactory(name, true));
     }
 
     private NetworkLoop(
@@ -60,10 +60,6 @@ public final class NetworkLoop implements Executor {
                     tlsWork.scheduleWithFixedDelay(
                             tls::reload, millis, millis, TimeUnit.MILLISECONDS);
         }
-    }
-
-    private static ThreadFactory daemons(String name, @Nullable ThreadGroup group) {
-        return new DefaultThreadFactory(name, true, Thread.NORM_PRIORITY, group);
     }
 
     public EventLoopGroup group() {

@@ -3,7 +3,6 @@ package dev.lockstep.raft.client.wire;
 import java.util.Objects;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,29 +18,30 @@ public final class PreparedThreadFactory implements ThreadFactory {
     private final AtomicReference<@Nullable Thread> prepared = new AtomicReference<>();
     private volatile @Nullable Runnable firstTask;
 
-    /** Constructs the first thread, with the factory that the function returns for its group. */
-    public PreparedThreadFactory(Function<ThreadGroup, ThreadFactory> factories) {
-        factory = factories.apply(lastingGroup());
+    /** Constructs the factory's first thread now. */
+    public PreparedThreadFactory(ThreadFactory factory) {
+        this.factory = factory;
         prepared.set(factory.newThread(() -> Objects.requireNonNull(firstTask).run()));
     }
 
     @Override
     public Thread newThread(Runnable task) {
-        Thread thread = prepared.getAndSet(null);
-        if (thread == null) {
-            return factory.newThread(task); // replaces a thread that an error has ended
+        Thread thread = prepared.getAndSet(null); // null if an error has ended that thread
+        if (thread == null || !canStart(thread)) {
+            return factory.newThread(task);
         }
         firstTask = task;
-        thread.setContextClassLoader(Thread.currentThread().getContextClassLoader());
+        ClassLoader loader = Thread.currentThread().getContextClassLoader();
+        // A security manager may forbid the change.
+        if (!Objects.equals(loader, thread.getContextClassLoader())) {
+            thread.setContextClassLoader(loader);
+        }
         return thread;
     }
 
-    /** Returns "main" or its like. A thread cannot start in a group that was destroyed. */
-    private static ThreadGroup lastingGroup() {
-        ThreadGroup group = Objects.requireNonNull(Thread.currentThread().getThreadGroup());
-        while (group.getParent() != null && group.getParent().getParent() != null) {
-            group = group.getParent();
-        }
-        return group;
+    /** Before Java 19, the application may have destroyed the builder's thread group. */
+    @SuppressWarnings("removal")
+    private static boolean canStart(Thread thread) {
+        return Runtime.version().feature() >= 19 || !thread.getThreadGroup().isDestroyed();
     }
 }
