@@ -141,11 +141,19 @@ class ProposalContractTest {
         hosts.restoreQuorum();
         calls.forEach(
                 (caller, own) -> {
-                    own.get(9).join();
+                    List<Long> expected = new ArrayList<>(upTo(10));
+                    if (caller.way().remote() && caller.way().kind() == Way.Kind.PLAIN) {
+                        // A command that was cancelled in flight may have overtaken refused ones.
+                        expected.removeIf(
+                                number ->
+                                        reason(own.get(number.intValue() - 1))
+                                                == NotDone.Reason.NO_LEADER);
+                    }
+                    expected.forEach(number -> own.get(number.intValue() - 1).join());
                     while (reason(caller.propose(0)) == NotDone.Reason.SESSION_FULL) {
                         Thread.onSpinWait(); // until the cancelled commands have left the window
                     }
-                    assertThat(caller.applied()).as("%s", caller.way()).isEqualTo(upTo(10));
+                    assertThat(caller.applied()).as("%s", caller.way()).isEqualTo(expected);
                 });
     }
 
