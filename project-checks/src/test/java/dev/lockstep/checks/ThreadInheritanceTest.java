@@ -33,6 +33,8 @@ import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks what the threads of a host, its servers and a client take from other threads. */
 class ThreadInheritanceTest {
@@ -90,18 +92,22 @@ class ThreadInheritanceTest {
         }
     }
 
-    @Test
-    void clientCallbacksSeeTheThreadLocalsOfTheBuilderAndNotOfTheFirstCaller() throws Exception {
+    @ParameterizedTest
+    @CsvSource({"false, caller", "true, application"})
+    void clientCallbacksSeeTheThreadLocalsOfTheFirstCallerOrOfTheBuilder(
+            boolean fromBuilder, String expected) throws Exception {
         try (HeldPorts ports = new HeldPorts();
                 RaftHost host = start(ports);
                 ClientServer server = ClientServer.builder().listen("127.0.0.1:0").start(host)) {
             host.open("g", new Echo()).awaitReady().join();
             TENANT.set("application");
-            try (RaftClient client = clientOf(server).build()) {
+            var builder =
+                    fromBuilder ? clientOf(server).inheritFromBuilder(true) : clientOf(server);
+            try (RaftClient client = builder.build()) {
                 TENANT.set("caller");
                 var stage = client.group("g").propose(Payload.EMPTY).thenApply(r -> TENANT.get());
                 mayApply.complete(null);
-                assertThat(stage.get(1, MINUTES)).isEqualTo("application");
+                assertThat(stage.get(1, MINUTES)).isEqualTo(expected);
             }
         }
     }
@@ -113,7 +119,8 @@ class ThreadInheritanceTest {
                 RaftHost host = start(ports);
                 ClientServer server = ClientServer.builder().listen("127.0.0.1:0").start(host)) {
             host.open("g", new Echo()).awaitReady().join();
-            FutureTask<RaftClient> building = new FutureTask<>(clientOf(server)::build);
+            FutureTask<RaftClient> building =
+                    new FutureTask<>(clientOf(server).inheritFromBuilder(true)::build);
             ThreadGroup group = new ThreadGroup("service");
             Thread builder = new Thread(group, building);
             builder.setContextClassLoader(ClassLoader.getPlatformClassLoader());

@@ -1,7 +1,6 @@
 package dev.lockstep.raft.client.routing;
 
 import dev.lockstep.raft.client.wire.NetworkLoop;
-import dev.lockstep.raft.client.wire.PreparedThreadFactory;
 import dev.lockstep.raft.transport.netty.platform.LogThrottle;
 import dev.lockstep.raft.transport.netty.platform.NetworkThreads;
 import java.util.ArrayList;
@@ -10,9 +9,11 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedTransferQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the application's callbacks, so that they never delay I/O, deadlines or keep-alives. */
@@ -26,14 +27,7 @@ final class CallbackThread {
     private final @Nullable Executor application;
 
     /** Its queue is lock-free, because callers submit tasks too. */
-    private final ExecutorService executor =
-            new ThreadPoolExecutor(
-                    1,
-                    1,
-                    0,
-                    TimeUnit.SECONDS,
-                    new LinkedTransferQueue<>(),
-                    new PreparedThreadFactory(this::newThread));
+    private final ExecutorService executor;
 
     private volatile @Nullable Thread thread;
     private final AtomicLong finished = new AtomicLong();
@@ -46,9 +40,20 @@ final class CallbackThread {
     private final LogThrottle refusals = new LogThrottle();
     private boolean runsRejectedTask;
 
-    CallbackThread(NetworkLoop loop, @Nullable Executor application) {
+    CallbackThread(
+            NetworkLoop loop,
+            @Nullable Executor application,
+            UnaryOperator<ThreadFactory> threads) {
         this.loop = loop;
         this.application = application;
+        executor =
+                new ThreadPoolExecutor(
+                        1,
+                        1,
+                        0,
+                        TimeUnit.SECONDS,
+                        new LinkedTransferQueue<>(),
+                        threads.apply(this::newThread));
     }
 
     @SuppressWarnings("ThreadPriorityCheck") // The builder may be a background thread.

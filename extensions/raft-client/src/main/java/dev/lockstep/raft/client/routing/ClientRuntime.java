@@ -2,6 +2,7 @@ package dev.lockstep.raft.client.routing;
 
 import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.client.wire.NetworkLoop;
+import dev.lockstep.raft.client.wire.PreparedThreadFactory;
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.client.wire.Response;
 import dev.lockstep.raft.concurrent.ManagedFuture;
@@ -29,12 +30,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -86,12 +89,15 @@ public final class ClientRuntime {
     private String token;
     private boolean stopped;
 
-    public ClientRuntime(ClientSettings settings, @Nullable Executor executor) {
+    public ClientRuntime(
+            ClientSettings settings, @Nullable Executor executor, boolean inheritFromBuilder) {
         this.settings = settings;
         dialer = new Dialer(settings);
         token = settings.hello().token();
-        loop = new NetworkLoop("lockstep-client", settings.tls());
-        callbacks = new CallbackThread(loop, executor);
+        UnaryOperator<ThreadFactory> threads =
+                inheritFromBuilder ? PreparedThreadFactory::new : UnaryOperator.identity();
+        loop = new NetworkLoop("lockstep-client", settings.tls(), threads);
+        callbacks = new CallbackThread(loop, executor, threads);
         ticker = new Ticker(loop::after, this::tick);
         ticker.fitTimeout(settings.timeout().toMillis());
     }

@@ -16,6 +16,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,7 +38,13 @@ public final class NetworkLoop implements Executor {
 
     /** Creates a client's loop, and reloads {@code tls} periodically. */
     public NetworkLoop(String name, @Nullable ClientPortTls tls) {
-        this(name, tls, false, new PreparedThreadFactory(new DefaultThreadFactory(name, true)));
+        this(name, tls, false);
+    }
+
+    /** Creates a client's loop whose thread factory is wrapped by {@code threads}. */
+    public NetworkLoop(
+            String name, @Nullable ClientPortTls tls, UnaryOperator<ThreadFactory> threads) {
+        this(name, tls, false, threads.apply(new DefaultThreadFactory(name, true)));
     }
 
     /** Creates a server's loop. With {@code nio} it serves NIO sockets even where epoll exists. */

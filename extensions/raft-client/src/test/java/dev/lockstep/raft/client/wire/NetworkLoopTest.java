@@ -12,7 +12,7 @@ class NetworkLoopTest {
     @Test
     void clientLoopInheritsFromItsCreatorAndNotItsFirstCaller() throws Exception {
         TENANT.set("application");
-        NetworkLoop loop = new NetworkLoop("test", null);
+        NetworkLoop loop = new NetworkLoop("test", null, PreparedThreadFactory::new);
         TENANT.set("caller");
         try {
             CompletableFuture<String> seen = new CompletableFuture<>();
