@@ -17,13 +17,14 @@ module dev.lockstep.raft.testkit {
     exports dev.lockstep.raft.testkit.disk;
     exports dev.lockstep.raft.testkit.net;
     exports dev.lockstep.raft.testkit.report;
-    exports dev.lockstep.raft.testkit.scenario;
     exports dev.lockstep.raft.testkit.sim;
     exports dev.lockstep.raft.testkit.upgrade;
 
     provides dev.lockstep.raft.runtime.logging.Loggers.Decorator with
             dev.lockstep.raft.testkit.logging.QuietLogging;
 
+    opens dev.lockstep.raft.testkit.cluster to
+            org.junit.platform.commons;
     opens dev.lockstep.raft.testkit.contract to
             org.junit.platform.commons;
 }

@@ -29,9 +29,9 @@ class LeakCoverageTest {
             Map.of(
                     "dev.lockstep.raft.testkit.StateMachineFixture",
                     "has no thread or file, and closes only the test's own state machines",
-                    "dev.lockstep.raft.testkit.net.SimulatedTransport",
+                    "dev.lockstep.raft.testkit.engine.net.SimulatedTransport",
                     "has no thread or socket, and is collected with its simulation",
-                    "dev.lockstep.raft.testkit.sim.SimulatedLoop",
+                    "dev.lockstep.raft.testkit.engine.SimulatedLoop",
                     "has no thread, and is collected with its simulation");
 
     @Test

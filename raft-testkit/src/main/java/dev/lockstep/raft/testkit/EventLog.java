@@ -2,9 +2,9 @@ package dev.lockstep.raft.testkit;
 
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.Envelope;
+import dev.lockstep.raft.testkit.engine.RecentEvents;
+import dev.lockstep.raft.testkit.engine.VirtualTime;
 import dev.lockstep.raft.testkit.report.ShiVizTrace;
-import dev.lockstep.raft.testkit.sim.RecentEvents;
-import dev.lockstep.raft.testkit.sim.VirtualTime;
 import java.util.ArrayDeque;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;

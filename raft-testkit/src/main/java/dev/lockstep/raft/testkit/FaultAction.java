@@ -1,7 +1,7 @@
 package dev.lockstep.raft.testkit;
 
+import dev.lockstep.raft.testkit.engine.VirtualTime;
 import dev.lockstep.raft.testkit.sim.SeededRandom;
-import dev.lockstep.raft.testkit.sim.VirtualTime;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.lockstep.raft.testkit;
 
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.testkit.engine.VirtualTime;
 import dev.lockstep.raft.testkit.report.RunReport;
-import dev.lockstep.raft.testkit.sim.VirtualTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

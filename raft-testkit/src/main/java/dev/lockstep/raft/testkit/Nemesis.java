@@ -2,6 +2,8 @@ package dev.lockstep.raft.testkit;
 
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.testkit.engine.SimulatedProcess;
+import dev.lockstep.raft.testkit.engine.VirtualTime;
 import dev.lockstep.raft.testkit.fault.FaultTimers;
 import dev.lockstep.raft.testkit.fault.LinkFaults;
 import dev.lockstep.raft.testkit.fault.MachineFaults;
@@ -10,8 +12,6 @@ import dev.lockstep.raft.testkit.fault.RecoveryPhases;
 import dev.lockstep.raft.testkit.host.SimulatedCluster;
 import dev.lockstep.raft.testkit.host.SimulatedMachine;
 import dev.lockstep.raft.testkit.sim.SeededRandom;
-import dev.lockstep.raft.testkit.sim.SimulatedProcess;
-import dev.lockstep.raft.testkit.sim.VirtualTime;
 import dev.lockstep.raft.testkit.workload.Workload;
 import java.util.ArrayList;
 import java.util.EnumMap;

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.testkit;
 
+import dev.lockstep.raft.testkit.engine.VirtualTime;
 import dev.lockstep.raft.testkit.load.LoadSimulation;
-import dev.lockstep.raft.testkit.sim.VirtualTime;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /** Implements the {@code raft-testkit/simulate} command, which runs a range of simulation seeds. */
-public final class Simulate {
+final class Simulate {
     private static final int TRACED_EVENTS = 20_000;
     private static final String USAGE =
             """

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.lockstep.raft.coordination.simulation.CoordinationSimulation;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
-import dev.lockstep.raft.testkit.check.History;
 import dev.lockstep.raft.testkit.check.LinearizabilityChecker;
 import dev.lockstep.raft.testkit.check.Model;
 import dev.lockstep.raft.testkit.check.Verdict;
+import dev.lockstep.raft.testkit.workload.History;
 import java.util.function.Function;
 import java.util.function.Supplier;
 

@@ -4,7 +4,6 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
-import dev.lockstep.raft.testkit.check.RegisterModel;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;

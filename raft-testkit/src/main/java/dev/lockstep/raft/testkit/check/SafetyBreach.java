@@ -4,7 +4,8 @@ package dev.lockstep.raft.testkit.check;
 public final class SafetyBreach extends AssertionError {
     private static final long serialVersionUID = 1;
 
-    SafetyBreach(String what) {
+    /** Creates the error with a description of the violation. */
+    public SafetyBreach(String what) {
         super(what);
     }
 }

@@ -22,7 +22,7 @@ import org.junit.platform.commons.support.AnnotationSupport;
  * Creates, injects and closes the clusters of {@link RaftClusterTest}, which registers this
  * extension.
  */
-public final class RaftClusterExtension
+final class RaftClusterExtension
         implements ParameterResolver,
                 TestExecutionExceptionHandler,
                 AfterTestExecutionCallback,
@@ -33,9 +33,6 @@ public final class RaftClusterExtension
 
     /** The nearest annotation and the annotated element, which has one cluster at a time. */
     private record Declaration(AnnotatedElement by, RaftClusterTest cluster) {}
-
-    /** Creates the extension. Called by JUnit. */
-    public RaftClusterExtension() {}
 
     /** Scopes constructor parameters to a single test, like method parameters. */
     @Override

@@ -3,7 +3,7 @@ package dev.lockstep.raft.testkit.cluster;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
-import dev.lockstep.raft.testkit.sim.VirtualTime;
+import dev.lockstep.raft.testkit.engine.VirtualTime;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

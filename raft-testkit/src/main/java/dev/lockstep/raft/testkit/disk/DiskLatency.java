@@ -1,10 +1,7 @@
 package dev.lockstep.raft.testkit.disk;
 
-import dev.lockstep.raft.testkit.sim.SeededRandom;
-
 /**
- * Describes a disk's latency, which is {@linkplain dev.lockstep.raft.testkit.sim.VirtualTime#spend
- * charged} to the calling loop.
+ * Describes a disk's latency, which is charged to the calling loop.
  *
  * @param callNanos the maximum duration of an operation other than a sync
  * @param minSyncNanos the minimum duration of a sync
@@ -19,19 +16,4 @@ public record DiskLatency(
 
     /** The latency of a fast local disk. */
     public static final DiskLatency FAST = new DiskLatency(2_000, 100_000, 400_000, 0, 0);
-
-    /** Returns whether an operation of this duration counts as stalled. */
-    boolean isStuck(long nanos) {
-        return stuckChance > 0 && nanos >= stuckNanos;
-    }
-
-    long nanos(DiskOperation operation, SeededRandom random) {
-        return switch (operation) {
-            case SYNC, SYNC_DIRECTORY ->
-                    random.chance(stuckChance)
-                            ? stuckNanos
-                            : minSyncNanos + random.nextLong(maxSyncNanos - minSyncNanos + 1);
-            default -> random.nextLong(callNanos + 1);
-        };
-    }
 }

@@ -1,7 +1,4 @@
-/**
- * Provides a simulated disk that loses unsynced data and fails on demand. It is confined to the
- * simulation's thread.
- */
+/** Describes the latency of a simulated disk. */
 @NullMarked
 package dev.lockstep.raft.testkit.disk;
 

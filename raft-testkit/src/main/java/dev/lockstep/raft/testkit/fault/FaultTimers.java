@@ -1,6 +1,6 @@
 package dev.lockstep.raft.testkit.fault;
 
-import dev.lockstep.raft.testkit.sim.VirtualTime;
+import dev.lockstep.raft.testkit.engine.VirtualTime;
 
 /** Schedules the later steps of faults, such as their end, until healing cancels them all. */
 public final class FaultTimers {

@@ -2,8 +2,8 @@ package dev.lockstep.raft.testkit.fault;
 
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.Lane;
+import dev.lockstep.raft.testkit.engine.net.SimulatedNetwork;
 import dev.lockstep.raft.testkit.host.SimulatedCluster;
-import dev.lockstep.raft.testkit.net.SimulatedNetwork;
 import dev.lockstep.raft.testkit.sim.SeededRandom;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,10 +1,10 @@
 package dev.lockstep.raft.testkit.fault;
 
+import dev.lockstep.raft.testkit.engine.SimulatedProcess;
+import dev.lockstep.raft.testkit.engine.VirtualTime;
 import dev.lockstep.raft.testkit.host.SimulatedCluster;
 import dev.lockstep.raft.testkit.host.SimulatedMachine;
 import dev.lockstep.raft.testkit.sim.SeededRandom;
-import dev.lockstep.raft.testkit.sim.SimulatedProcess;
-import dev.lockstep.raft.testkit.sim.VirtualTime;
 
 /** Injects process and disk faults. */
 public final class MachineFaults {

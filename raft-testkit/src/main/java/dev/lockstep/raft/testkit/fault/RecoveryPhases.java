@@ -2,12 +2,12 @@ package dev.lockstep.raft.testkit.fault;
 
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.testkit.disk.DiskLatency;
+import dev.lockstep.raft.testkit.engine.SimulatedProcess;
+import dev.lockstep.raft.testkit.engine.VirtualTime;
 import dev.lockstep.raft.testkit.host.SimulatedCluster;
 import dev.lockstep.raft.testkit.host.SimulatedMachine;
 import dev.lockstep.raft.testkit.net.NetworkFaults;
 import dev.lockstep.raft.testkit.sim.SeededRandom;
-import dev.lockstep.raft.testkit.sim.SimulatedProcess;
-import dev.lockstep.raft.testkit.sim.VirtualTime;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -4,7 +4,7 @@ import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.node.GroupStatus;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.spi.Command;
-import dev.lockstep.raft.testkit.sim.SimulationError;
+import dev.lockstep.raft.testkit.engine.SimulationError;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

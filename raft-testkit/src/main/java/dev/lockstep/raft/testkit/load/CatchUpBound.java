@@ -1,8 +1,8 @@
 package dev.lockstep.raft.testkit.load;
 
 import dev.lockstep.raft.model.Configuration;
-import dev.lockstep.raft.testkit.sim.SimulationError;
-import dev.lockstep.raft.testkit.sim.VirtualTime;
+import dev.lockstep.raft.testkit.engine.SimulationError;
+import dev.lockstep.raft.testkit.engine.VirtualTime;
 import java.util.List;
 
 /** Checks that a node catches up and is a voter within the time that its link and state allow. */

@@ -3,8 +3,8 @@ package dev.lockstep.raft.testkit.load;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.RaftGroup;
-import dev.lockstep.raft.testkit.sim.SimulationError;
-import dev.lockstep.raft.testkit.sim.VirtualTime;
+import dev.lockstep.raft.testkit.engine.SimulationError;
+import dev.lockstep.raft.testkit.engine.VirtualTime;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 

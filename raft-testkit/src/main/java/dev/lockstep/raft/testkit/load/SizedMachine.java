@@ -4,7 +4,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
-import dev.lockstep.raft.testkit.sim.VirtualTime;
+import dev.lockstep.raft.testkit.engine.VirtualTime;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,7 +1,5 @@
 package dev.lockstep.raft.testkit.net;
 
-import dev.lockstep.raft.testkit.sim.SeededRandom;
-
 /**
  * Describes a network's latency and faults. Probabilities range from 0 to 1 and apply to each
  * message.
@@ -31,8 +29,4 @@ public record NetworkFaults(
     /** A local network without faults. */
     public static final NetworkFaults NONE =
             new NetworkFaults(50_000, 500_000, 0, 0, 0, 1, false, 0);
-
-    long latencyNanos(SeededRandom random) {
-        return minLatencyNanos + random.nextLong(maxLatencyNanos - minLatencyNanos + 1);
-    }
 }

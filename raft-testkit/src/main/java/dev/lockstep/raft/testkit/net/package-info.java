@@ -1,7 +1,4 @@
-/**
- * Provides a simulated network, its transports and its faults. It is confined to the simulation's
- * thread.
- */
+/** Describes the latency and faults of a simulated network. */
 @NullMarked
 package dev.lockstep.raft.testkit.net;
 

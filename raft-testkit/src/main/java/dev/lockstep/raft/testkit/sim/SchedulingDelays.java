@@ -16,15 +16,4 @@ public record SchedulingDelays(
     /** The delays of an overloaded machine, with occasional stalls. */
     public static final SchedulingDelays LOADED =
             new SchedulingDelays(100_000, 2_000_000, 0.002, 50_000_000);
-
-    long handOffNanos(SeededRandom random) {
-        if (stallChance > 0 && random.chance(stallChance)) {
-            return 1 + random.nextLong(maxStallNanos);
-        }
-        return 1 + random.nextLong(maxHandOffNanos);
-    }
-
-    long timerLateNanos(SeededRandom random) {
-        return random.nextLong(maxTimerLateNanos);
-    }
 }

@@ -107,7 +107,7 @@ public final class SeededRandom implements RandomGenerator {
         return from.get(nextInt(from.size()));
     }
 
-    static long mix(long value) {
+    private static long mix(long value) {
         long z = (value ^ (value >>> 30)) * 0xbf58476d1ce4e5b9L;
         z = (z ^ (z >>> 27)) * 0x94d049bb133111ebL;
         return z ^ (z >>> 31);

@@ -1,7 +1,4 @@
-/**
- * Provides virtual time, seeded random numbers, and simulated clocks, processes and event loops.
- * Only one thread runs at a time.
- */
+/** Provides a simulation's seeded random numbers, and describes its scheduling delays. */
 @NullMarked
 package dev.lockstep.raft.testkit.sim;
 

@@ -12,7 +12,7 @@ import dev.lockstep.raft.message.SleepReply;
 import dev.lockstep.raft.message.TimeoutNow;
 import dev.lockstep.raft.message.VoteReply;
 import dev.lockstep.raft.spi.Envelope;
-import dev.lockstep.raft.testkit.sim.Sometimes;
+import dev.lockstep.raft.testkit.engine.Sometimes;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 

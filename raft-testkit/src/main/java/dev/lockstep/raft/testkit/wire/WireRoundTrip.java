@@ -2,8 +2,8 @@ package dev.lockstep.raft.testkit.wire;
 
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.Envelope;
-import dev.lockstep.raft.testkit.net.MessageCodec;
-import dev.lockstep.raft.testkit.sim.SimulationError;
+import dev.lockstep.raft.testkit.engine.SimulationError;
+import dev.lockstep.raft.testkit.engine.net.MessageCodec;
 import dev.lockstep.raft.transport.netty.WireFrames;
 import java.io.IOException;
 

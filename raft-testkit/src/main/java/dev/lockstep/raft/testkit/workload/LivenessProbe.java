@@ -1,9 +1,9 @@
 package dev.lockstep.raft.testkit.workload;
 
 import dev.lockstep.raft.testkit.check.Operation;
+import dev.lockstep.raft.testkit.engine.SimulationError;
 import dev.lockstep.raft.testkit.host.SimulatedMachine;
 import dev.lockstep.raft.testkit.sim.SeededRandom;
-import dev.lockstep.raft.testkit.sim.SimulationError;
 import java.util.ArrayList;
 import java.util.List;
 

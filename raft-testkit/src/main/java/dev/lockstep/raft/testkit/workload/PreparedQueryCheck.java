@@ -3,7 +3,7 @@ package dev.lockstep.raft.testkit.workload;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.testkit.diagnosis.Values;
-import dev.lockstep.raft.testkit.sim.SimulationError;
+import dev.lockstep.raft.testkit.engine.SimulationError;
 
 /**
  * Checks that later commands do not change a prepared query's result. A simulated host runs the

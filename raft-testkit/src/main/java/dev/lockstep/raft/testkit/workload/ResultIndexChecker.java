@@ -8,7 +8,7 @@ import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.diagnosis.Values;
-import dev.lockstep.raft.testkit.sim.SimulationError;
+import dev.lockstep.raft.testkit.engine.SimulationError;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -1,8 +1,8 @@
 package dev.lockstep.raft.testkit.workload;
 
 import dev.lockstep.raft.model.SessionId;
+import dev.lockstep.raft.testkit.engine.VirtualTime;
 import dev.lockstep.raft.testkit.host.SimulatedCluster;
-import dev.lockstep.raft.testkit.sim.VirtualTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

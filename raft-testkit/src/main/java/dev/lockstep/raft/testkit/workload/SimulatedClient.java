@@ -2,10 +2,10 @@ package dev.lockstep.raft.testkit.workload;
 
 import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.testkit.check.Operation;
+import dev.lockstep.raft.testkit.engine.VirtualTime;
 import dev.lockstep.raft.testkit.host.SimulatedCluster;
 import dev.lockstep.raft.testkit.host.SimulatedMachine;
 import dev.lockstep.raft.testkit.sim.SeededRandom;
-import dev.lockstep.raft.testkit.sim.VirtualTime;
 import java.time.Duration;
 
 /** Sends one request at a time, each to a random machine. */

@@ -2,7 +2,6 @@ package dev.lockstep.raft.testkit.workload;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.testkit.application.Application;
-import dev.lockstep.raft.testkit.check.History;
 import dev.lockstep.raft.testkit.check.Operation;
 import dev.lockstep.raft.testkit.host.SimulatedCluster;
 import dev.lockstep.raft.testkit.host.SimulatedMachine;

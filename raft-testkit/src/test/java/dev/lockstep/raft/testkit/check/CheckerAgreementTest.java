@@ -2,7 +2,9 @@ package dev.lockstep.raft.testkit.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.testkit.application.RegisterModel;
 import dev.lockstep.raft.testkit.sim.SeededRandom;
+import dev.lockstep.raft.testkit.workload.History;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

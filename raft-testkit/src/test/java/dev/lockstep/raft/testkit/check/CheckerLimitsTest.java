@@ -2,6 +2,8 @@ package dev.lockstep.raft.testkit.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.testkit.application.RegisterModel;
+import dev.lockstep.raft.testkit.workload.History;
 import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;

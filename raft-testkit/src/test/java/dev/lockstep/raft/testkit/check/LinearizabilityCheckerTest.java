@@ -2,11 +2,13 @@ package dev.lockstep.raft.testkit.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.raft.testkit.check.RegisterModel.Answer;
-import dev.lockstep.raft.testkit.check.RegisterModel.Call;
-import dev.lockstep.raft.testkit.check.RegisterModel.CompareAndSet;
-import dev.lockstep.raft.testkit.check.RegisterModel.Get;
-import dev.lockstep.raft.testkit.check.RegisterModel.Set;
+import dev.lockstep.raft.testkit.application.RegisterModel;
+import dev.lockstep.raft.testkit.application.RegisterModel.Answer;
+import dev.lockstep.raft.testkit.application.RegisterModel.Call;
+import dev.lockstep.raft.testkit.application.RegisterModel.CompareAndSet;
+import dev.lockstep.raft.testkit.application.RegisterModel.Get;
+import dev.lockstep.raft.testkit.application.RegisterModel.Set;
+import dev.lockstep.raft.testkit.workload.History;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -4,8 +4,8 @@ import static dev.lockstep.raft.testkit.cluster.BlockedWaitDetector.MAX_WAITING_
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.lockstep.raft.testkit.engine.VirtualTime;
 import dev.lockstep.raft.testkit.machines.Sum;
-import dev.lockstep.raft.testkit.sim.VirtualTime;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;

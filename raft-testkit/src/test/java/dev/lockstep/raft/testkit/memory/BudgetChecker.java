@@ -2,7 +2,7 @@ package dev.lockstep.raft.testkit.memory;
 
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
-import dev.lockstep.raft.testkit.sim.SimulationError;
+import dev.lockstep.raft.testkit.engine.SimulationError;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;

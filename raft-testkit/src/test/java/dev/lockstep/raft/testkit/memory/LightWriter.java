@@ -2,7 +2,7 @@ package dev.lockstep.raft.testkit.memory;
 
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.testkit.sim.SimulationError;
+import dev.lockstep.raft.testkit.engine.SimulationError;
 import java.util.concurrent.CompletableFuture;
 
 /** Writes one command at a time to the group without load. No write may be refused as overload. */

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.testkit.memory;
 
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.testkit.sim.SimulatedLoop;
+import dev.lockstep.raft.testkit.engine.SimulatedLoop;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayDeque;

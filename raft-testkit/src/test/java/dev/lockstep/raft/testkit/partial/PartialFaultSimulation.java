@@ -7,13 +7,13 @@ import static dev.lockstep.raft.testkit.partial.Plan.MILLI;
 
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
-import dev.lockstep.raft.testkit.check.SafetyChecker;
 import dev.lockstep.raft.testkit.disk.DiskLatency;
+import dev.lockstep.raft.testkit.engine.VirtualTime;
+import dev.lockstep.raft.testkit.engine.net.MessageCodec;
+import dev.lockstep.raft.testkit.engine.net.SimulatedNetwork;
 import dev.lockstep.raft.testkit.logging.QuietLogging;
-import dev.lockstep.raft.testkit.net.MessageCodec;
-import dev.lockstep.raft.testkit.net.SimulatedNetwork;
+import dev.lockstep.raft.testkit.safety.SafetyChecker;
 import dev.lockstep.raft.testkit.sim.SeededRandom;
-import dev.lockstep.raft.testkit.sim.VirtualTime;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.lockstep.raft.testkit.partial;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.raft.testkit.sim.SimulationError;
+import dev.lockstep.raft.testkit.engine.SimulationError;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,7 +6,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.spi.EventLoop;
-import dev.lockstep.raft.testkit.sim.SimulatedProcess;
+import dev.lockstep.raft.testkit.engine.SimulatedProcess;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;

@@ -4,7 +4,7 @@ import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.Workers;
-import dev.lockstep.raft.testkit.sim.SimulatedProcess;
+import dev.lockstep.raft.testkit.engine.SimulatedProcess;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.coordination.simulation;
 
 import dev.lockstep.raft.spi.EventLoop;
-import dev.lockstep.raft.testkit.sim.SimulatedProcess;
+import dev.lockstep.raft.testkit.engine.SimulatedProcess;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;

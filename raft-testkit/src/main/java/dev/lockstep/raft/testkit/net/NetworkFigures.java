@@ -1,4 +1,0 @@
-package dev.lockstep.raft.testkit.net;
-
-/** Holds a simulated network's message and connection counts. */
-public record NetworkFigures(long sent, long dropped, long duplicated, long connections) {}
