@@ -28,11 +28,7 @@ class LeakCoverageTest {
     private static final Map<String, String> EXEMPT_WITH_REASON =
             Map.of(
                     "dev.lockstep.raft.testkit.StateMachineFixture",
-                    "has no thread or file, and closes only the test's own state machines",
-                    "dev.lockstep.raft.testkit.engine.net.SimulatedTransport",
-                    "has no thread or socket, and is collected with its simulation",
-                    "dev.lockstep.raft.testkit.engine.SimulatedLoop",
-                    "has no thread, and is collected with its simulation");
+                    "has no thread or file, and closes only the test's own state machines");
 
     @Test
     void everyExportedCloseableIsInTheLeakTest() throws IOException {
