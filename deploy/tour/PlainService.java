@@ -1,3 +1,4 @@
+import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.config.AdminConfig;
 import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.node.RaftHost;
@@ -17,7 +18,7 @@ public final class PlainService {
                                 .start();
                 ServerSocket listener = new ServerSocket(6379)) {
             Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(host)));
-            var values = host.open("values", store).typed(Table.STRING, Table.STRING);
+            var values = host.open("values", store).typed(new Codecs<>(Table.STRING, Table.STRING, Table.STRING));
             new RedisPort((key, command) -> values.propose(command), values::read).accept(listener);
         }
     }

@@ -7,8 +7,8 @@ import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.node.Codec;
+import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.node.RaftGroup;
-import dev.lockstep.raft.node.TypedGroup;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +21,7 @@ final class Requests {
 
     static CompletableFuture<String> addApples(RaftGroup group) {
         Codec<String> text = Codec.of(Payload::of, Payload::asString);
-        TypedGroup<String, String> inventory = group.typed(text, text);
+        var inventory = group.typed(new Codecs<>(text, text, text));
         return inventory.propose("apple 5");
     }
 

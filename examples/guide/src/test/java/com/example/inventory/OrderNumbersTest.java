@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.example.inventory.OrderNumbers.Assign;
 import com.example.inventory.OrderNumbers.Highest;
 import dev.lockstep.raft.node.RaftGroup;
-import dev.lockstep.raft.node.TypedSession;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import dev.lockstep.raft.testkit.cluster.ReplicatedGroup;
 import java.time.Duration;
@@ -27,7 +26,8 @@ class OrderNumbersTest {
     void numberOfDeposedLeaderIsRefused() {
         String deposed = numbers.leader();
         RaftGroup old = numbers.on(deposed);
-        TypedSession<Assign, Long> session = old.typed(OrderNumbers.CODECS).openSession().join();
+        var session = old.typed(OrderNumbers.CODECS).renewingSession();
+        session.propose(new Assign("opens the session", 0, 1)).join(); // refused for its term
         long term = old.status().term();
 
         cluster.isolate(deposed);

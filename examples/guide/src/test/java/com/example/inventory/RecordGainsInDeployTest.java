@@ -210,7 +210,7 @@ class RecordGainsInDeployTest {
             var old = caller.typed(Old.CODECS);
             assertThat(old.propose(new Old.Ask(Gain.COMPONENT)).join()).isEqualTo(OLD_VALUE);
             assertThat(old.read(new Old.Ask(Gain.COMPONENT)).join()).isEqualTo(OLD_VALUE);
-            try (var session = old.openSession().join()) {
+            try (var session = old.renewingSession()) {
                 assertThat(session.propose(new Old.Ask(Gain.COMPONENT)).join())
                         .isEqualTo(OLD_VALUE);
             }

@@ -39,6 +39,7 @@ record Way(Kind kind, View view, boolean remote) {
                 all.add(new Way(kind, view, true));
             }
         }
+        all.removeIf(way -> way.kind == Kind.SESSION && way.view == View.TYPED); // no such session
         return all;
     }
 
@@ -61,10 +62,7 @@ record Way(Kind kind, View view, boolean remote) {
         boolean typed = view == View.TYPED;
         return switch (kind) {
             case PLAIN -> typed ? group.typed(CODECS)::propose : group::propose;
-            case SESSION ->
-                    typed
-                            ? group.typed(CODECS).openSession().join()::propose
-                            : group.openSession().join()::propose;
+            case SESSION -> group.openSession().join()::propose;
             case RENEWING, UNOPENED ->
                     typed
                             ? group.typed(CODECS).renewingSession()::propose

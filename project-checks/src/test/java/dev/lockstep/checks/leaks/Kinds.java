@@ -25,14 +25,12 @@ import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.node.Backup;
 import dev.lockstep.raft.node.BackupSet;
 import dev.lockstep.raft.node.Codec;
-import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.node.RenewingSession;
 import dev.lockstep.raft.node.Subscription;
-import dev.lockstep.raft.node.TypedSession;
 import dev.lockstep.raft.rocksdb.ReadView;
 import dev.lockstep.raft.rocksdb.RocksStateMachine;
 import dev.lockstep.raft.rocksdb.Transaction;
@@ -113,15 +111,6 @@ final class Kinds {
                     }
                 },
                 RaftSession.class);
-        onGroups(
-                "typed session closed during a command",
-                (group, name) -> {
-                    var session = group.typed(new Codecs<>(RAW, RAW, RAW)).openSession().join();
-                    CompletableFuture<Payload> command = session.propose(Payload.EMPTY);
-                    session.close();
-                    command.join();
-                },
-                TypedSession.class);
         onGroups(
                 "renewing session closed while it opens",
                 (group, name) -> {

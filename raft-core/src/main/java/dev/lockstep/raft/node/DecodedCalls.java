@@ -40,14 +40,7 @@ final class DecodedCalls {
 
     /** Like {@code thenApply}, but wraps no failure. The function throws only RaftException. */
     static <T, R> CompletableFuture<R> map(CompletableFuture<T> request, Function<T, R> decode) {
-        CompletableFuture<R> response = mapToEnd(request, decode);
-        Abandonable.link(request, response);
-        return response;
-    }
 
-    /** Like {@link #map}, but the request goes on if the caller gives up. */
-    static <T, R> CompletableFuture<R> mapToEnd(
-            CompletableFuture<T> request, Function<T, R> decode) {
         CompletableFuture<R> response = request.newIncompleteFuture();
         DerivedCall.whenComplete(
                 request,
@@ -63,6 +56,7 @@ final class DecodedCalls {
                         response.completeExceptionally(e);
                     }
                 });
+        Abandonable.link(request, response);
         return response;
     }
 }

@@ -103,7 +103,7 @@ final class JsonService implements Service {
     @Override
     public Workload connect(RaftClient client, Calls calls) {
         var shop = client.group(GROUP).typed(CODECS);
-        var session = shop.openSession().join();
+        var session = shop.renewingSession();
         for (int id = 0; id < INITIAL_ORDERS; id += IMPORT_BATCH) {
             session.propose(
                             new Place(

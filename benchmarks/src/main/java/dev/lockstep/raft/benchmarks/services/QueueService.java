@@ -5,7 +5,7 @@ import dev.lockstep.raft.client.RaftClient;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
-import dev.lockstep.raft.node.TypedSession;
+import dev.lockstep.raft.node.RenewingSession;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
@@ -79,8 +79,8 @@ final class QueueService implements Service {
     @Override
     public Workload connect(RaftClient client, Calls calls) {
         var queries = client.group(JOBS).typed(JobStore.CODECS);
-        var jobs = queries.openSession().join();
-        var mail = client.group(MAIL).typed(JobStore.CODECS).openSession().join();
+        var jobs = queries.renewingSession();
+        var mail = client.group(MAIL).typed(JobStore.CODECS).renewingSession();
         // Negative numbers stand for the jobs that wrote the initial documents.
         for (long first = -documents; first < 0; first += 5 * JobStore.BATCH) {
             jobs.propose(withDocuments(Operation.IMPORT, first, 5 * JobStore.BATCH)).join();
@@ -109,7 +109,7 @@ final class QueueService implements Service {
                 propose(jobs, Operation.ACKNOWLEDGE.of(first));
             }
 
-            private long propose(TypedSession<Payload, Long> session, Payload command) {
+            private long propose(RenewingSession<Payload, Long> session, Payload command) {
                 return calls.make(command.size(), () -> session.propose(command));
             }
 

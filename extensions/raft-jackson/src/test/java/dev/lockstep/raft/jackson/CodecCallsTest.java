@@ -91,7 +91,7 @@ class CodecCallsTest {
             for (String node : cluster.nodes()) {
                 var client = group.on(node).typed(codecs);
                 calls.clear();
-                (inSession ? client.openSession().join().propose(items) : client.propose(items))
+                (inSession ? client.renewingSession().propose(items) : client.propose(items))
                         .join();
                 cluster.nodes().forEach(each -> group.on(each).awaitReady().join());
                 assertThat(calls)
@@ -123,7 +123,7 @@ class CodecCallsTest {
     void commandsInAndOutsideASessionGetTheirOwnResultsInOneBatch() {
         try (RaftCluster cluster = RaftCluster.real(1)) {
             var client = cluster.open("items", () -> new Register()).onLeader().typed(codecs);
-            var session = client.openSession().join();
+            var session = client.renewingSession();
             List<CompletableFuture<Result>> results = new ArrayList<>();
             for (int i = 0; i < 100; i++) {
                 Items items = new Items(List.of("item" + i));
@@ -177,11 +177,7 @@ class CodecCallsTest {
             var group = cluster.open("items", () -> new Register());
             var replicas = cluster.nodes().stream().map(group::on).toList();
             var call =
-                    group.onLeader()
-                            .typed(codecs)
-                            .openSession()
-                            .join()
-                            .propose(new Items(List.of()));
+                    group.onLeader().typed(codecs).renewingSession().propose(new Items(List.of()));
             assertThatThrownBy(call::join).hasCauseInstanceOf(OutcomeUnknown.class);
             cluster.pass(Duration.ofSeconds(10));
             assertThat(replicas)

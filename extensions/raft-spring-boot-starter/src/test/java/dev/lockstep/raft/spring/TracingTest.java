@@ -229,7 +229,7 @@ class TracingTest {
                                     typed.read("x").get();
                                     assertThatThrownBy(group.read(Payload.of("y"))::get)
                                             .hasCauseInstanceOf(NotDone.class);
-                                    try (var session = typed.openSession().get()) {
+                                    try (var session = typed.renewingSession()) {
                                         session.propose("x").get();
                                     }
                                     group.proposeUrgent(X).get();

@@ -58,7 +58,7 @@ final class SimulatedCalls implements InvocationHandler {
             return subscribe(proxy, Objects.requireNonNull(args));
         }
         if (isInherited(method)) {
-            // On the target, a view such as a TypedGroup would bypass this proxy.
+            // On the target, a view such as a TypedClient would bypass this proxy.
             return InvocationHandler.invokeDefault(proxy, method, args);
         }
         if (method.getName().equals("id") || method.getName().equals("status")) {

@@ -7,10 +7,9 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
+import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
-import dev.lockstep.raft.node.RaftSession;
-import dev.lockstep.raft.node.TypedGroup;
 import dev.lockstep.raft.testkit.machines.Sum;
 import java.time.Duration;
 import java.util.List;
@@ -36,12 +35,12 @@ class SimulatedWaitTest {
     @Test
     void typedCallsSessionsAndDependentStages() throws Exception {
         RaftGroup group = sum.onLeader();
-        TypedGroup<Long, Long> typed = group.typed(LONGS, LONGS);
+        var typed = group.typed(new Codecs<>(LONGS, LONGS, LONGS));
         assertThat(typed.group().equals(group)).isTrue();
         assertThat(typed.propose(2L).join()).isEqualTo(2);
         assertThat(typed.read(0L).get()).isEqualTo(2);
-        RaftSession session = typed.group().openSession().join();
-        assertThat(typed.propose(session, 3L).get(1, TimeUnit.SECONDS)).isEqualTo(5);
+        var session = typed.renewingSession();
+        assertThat(session.propose(3L).get(1, TimeUnit.SECONDS)).isEqualTo(5);
         assertThat(typed.read(0L).thenComposeAsync(typed::propose).copy().join()).isEqualTo(10);
         assertThat(
                         typed.propose(1L)
@@ -60,7 +59,8 @@ class SimulatedWaitTest {
     @Test
     void hostCallsAndGroupsFromAHost() {
         RaftHost host = cluster.host(sum.leader());
-        assertThat(host.group("sum").typed(LONGS, LONGS).propose(4L).join()).isEqualTo(4);
+        assertThat(host.group("sum").typed(new Codecs<>(LONGS, LONGS, LONGS)).propose(4L).join())
+                .isEqualTo(4);
         assertThat(host.groups().get(0).read(Payload.EMPTY).join().asLong()).isEqualTo(4);
         assertThat(host.balanceLeaders().join()).isNotNull();
         RaftGroup own = host.open("own", List.of(host.identity().node()), new Sum());
@@ -76,7 +76,7 @@ class SimulatedWaitTest {
     @Test
     void killFailsTypedCalls() {
         String leader = sum.leader();
-        TypedGroup<Long, Long> typed = cluster.host(leader).group("sum").typed(LONGS, LONGS);
+        var typed = cluster.host(leader).group("sum").typed(new Codecs<>(LONGS, LONGS, LONGS));
         CompletableFuture<Long> write = typed.propose(1L);
         CompletableFuture<Long> read = typed.read(0L);
         cluster.kill(leader);

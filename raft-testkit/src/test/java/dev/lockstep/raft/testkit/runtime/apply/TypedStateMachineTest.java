@@ -9,14 +9,12 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.PublishedEvent;
-import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.node.TypedClient;
-import dev.lockstep.raft.node.TypedSession;
 import dev.lockstep.raft.node.TypedStateMachine;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
@@ -30,7 +28,6 @@ import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import dev.lockstep.raft.testkit.cluster.ReplicatedGroup;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -93,12 +90,12 @@ class TypedStateMachineTest {
         try (RaftCluster cluster = RaftCluster.simulated(3, 1)) {
             ReplicatedGroup<Sum> group = cluster.open("sum", Sum::new);
             TypedClient<Long, String, String> client = group.onLeader().typed(CODECS);
-            SessionId id = client.openSession().join().id();
+            SessionId id = client.group().openSession().join().id();
             assertThat(client.proposeOnce(id, 1, 1, 5L).join()).isEqualTo("5");
             cluster.kill(group.leader());
             client = group.onLeader().typed(CODECS);
             assertThat(client.proposeOnce(id, 1, 1, 5L).join()).isEqualTo("5");
-            try (TypedSession<Long, String> session = client.openSession().join()) {
+            try (var session = client.renewingSession()) {
                 assertThat(session.propose(2L).join()).isEqualTo("7");
             }
             long index = client.proposeStamped(1L).join().index();
@@ -171,22 +168,11 @@ class TypedStateMachineTest {
             RaftGroup outdated =
                     cluster.host(nodes.get(2))
                             .open("sum", voters, new Sum(new Codecs<>(intsOnly, TEXT, TEXT)));
-            assertThat(current.typed(CODECS).openSession().join().propose(5_000_000_000L).join())
+            assertThat(current.typed(CODECS).renewingSession().propose(5_000_000_000L).join())
                     .isEqualTo("5000000000");
             cluster.waitUntil("the replica halts", () -> outdated.status().fault() != null);
             assertThatThrownBy(outdated.typed(CODECS).read("?")::join)
                     .hasMessageContaining("cannot decode a committed command");
-        }
-    }
-
-    @Test
-    void sessionIsClosedIfItsCallerGivesUp() {
-        try (RaftCluster cluster = RaftCluster.simulated(1, 1)) {
-            cluster.options(RaftOptions.defaults().with().maxSessions(1).build());
-            var client = cluster.open("sum", Sum::new).onLeader().typed(CODECS);
-            client.openSession().cancel(false);
-            cluster.pass(Duration.ofSeconds(1));
-            assertThat(client.openSession().join().propose(1L).join()).isEqualTo("1");
         }
     }
 

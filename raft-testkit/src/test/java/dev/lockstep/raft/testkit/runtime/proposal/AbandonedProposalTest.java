@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
+import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftSession;
-import dev.lockstep.raft.node.TypedGroup;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import dev.lockstep.raft.testkit.cluster.ReplicatedGroup;
 import dev.lockstep.raft.testkit.machines.Sum;
@@ -26,7 +26,7 @@ class AbandonedProposalTest {
             String node = group.leader().equals("n1") ? "n2" : "n1";
             RaftGroup replica = group.on(node);
             RaftSession session = cluster.join(replica.openSession());
-            TypedGroup<Long, Long> typed = replica.typed(NUMBERS, NUMBERS);
+            var typed = replica.typed(new Codecs<>(NUMBERS, NUMBERS, NUMBERS));
             cluster.isolate(node);
             CompletableFuture<Payload> lost = session.propose(Payload.of(100L));
             cluster.waitUntil("no leader is known", () -> replica.status().leader() == null);
@@ -36,7 +36,7 @@ class AbandonedProposalTest {
             replica.propose(Payload.of(200L)).cancel(false);
             session.propose(Payload.of(400L)).orTimeout(1, TimeUnit.MILLISECONDS);
             typed.propose(800L).completeOnTimeout(0L, 1, TimeUnit.MILLISECONDS);
-            typed.propose(session, 1600L).cancel(true);
+            typed.renewingSession().propose(1600L).cancel(true);
             CompletableFuture<Payload> after = session.propose(Payload.of(2L));
             cluster.pass(Duration.ofMillis(10));
             cluster.heal();

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** An application's own types instead of bytes. */
 @Timeout(60)
-class TypedGroupTest {
+class TypedClientTest {
     private record Add(long amount) {
         static final Codec<Add> CODEC =
                 Codec.of(add -> Payload.of(add.amount), bytes -> new Add(bytes.asLong()));
@@ -45,10 +45,10 @@ class TypedGroupTest {
 
     @Test
     void commandsAndResponsesUseTheApplicationsTypes() throws Exception {
-        TypedGroup<Add, Sum> typed = group.typed(Add.CODEC, Sum.CODEC);
+        var typed = group.typed(new Codecs<>(Add.CODEC, Add.CODEC, Sum.CODEC));
         assertThat(get(typed.propose(new Add(3)))).isEqualTo(new Sum(3));
-        try (RaftSession session = get(group.openSession())) {
-            assertThat(get(typed.propose(session, new Add(4)))).isEqualTo(new Sum(7));
+        try (var session = typed.renewingSession()) {
+            assertThat(get(session.propose(new Add(4)))).isEqualTo(new Sum(7));
         }
         assertThat(get(typed.read(new Add(0)))).isEqualTo(new Sum(7));
         assertThat(typed.group()).isSameAs(group);
@@ -62,7 +62,7 @@ class TypedGroupTest {
                         bytes -> {
                             throw new AssertionError("what is this");
                         });
-        TypedGroup<Add, Sum> typed = group.typed(Add.CODEC, strange);
+        var typed = group.typed(new Codecs<>(Add.CODEC, Add.CODEC, strange));
         assertThatThrownBy(() -> get(typed.propose(new Add(3))))
                 .hasCauseInstanceOf(OutcomeUnknown.class)
                 .hasMessageContaining("took effect")
@@ -74,7 +74,7 @@ class TypedGroupTest {
 
     @Test
     void failuresMatchThoseOfTheUntypedGroup() {
-        TypedGroup<Add, Sum> typed = group.typed(Add.CODEC, Sum.CODEC);
+        var typed = group.typed(new Codecs<>(Add.CODEC, Add.CODEC, Sum.CODEC));
         group.close();
         assertThat(typed.propose(new Add(1)).handle((sum, why) -> why).join())
                 .isInstanceOf(NotDone.class);
