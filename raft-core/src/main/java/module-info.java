@@ -34,7 +34,8 @@ module dev.lockstep.raft.core {
             dev.lockstep.raft.storage.tools;
     exports dev.lockstep.raft.runtime.capability to
             dev.lockstep.raft.admin,
-            dev.lockstep.raft.client;
+            dev.lockstep.raft.client,
+            dev.lockstep.raft.transport.netty;
     exports dev.lockstep.raft.runtime.files to
             dev.lockstep.raft.storage,
             dev.lockstep.raft.storage.tools;
@@ -48,7 +49,8 @@ module dev.lockstep.raft.core {
             dev.lockstep.raft.client;
     exports dev.lockstep.raft.runtime.options to
             dev.lockstep.raft.admin,
-            dev.lockstep.raft.config;
+            dev.lockstep.raft.config,
+            dev.lockstep.raft.transport.netty;
     exports dev.lockstep.raft.runtime.request to
             dev.lockstep.raft.client,
             dev.lockstep.raft.coordination,

@@ -56,10 +56,10 @@ public final class SecretFile {
     }
 
     /**
-     * Reads a secret from a regular file in UTF-8, or in UTF-16 with a byte order mark.
+     * Reads a secret from a regular file in UTF-8.
      *
-     * @param parser receives a file's text without the mark and the final line ends. It returns the
-     *     value, or throws an {@link IllegalArgumentException} that does not quote it
+     * @param parser receives a file's text without a byte order mark and the final line ends. It
+     *     returns the value, or throws an {@link IllegalArgumentException} that does not quote it
      * @param history a file in which the hashes of generated values survive a restart, or null. It
      *     exists only while the value is a generated one
      * @throws IOException if {@code file} holds no valid value

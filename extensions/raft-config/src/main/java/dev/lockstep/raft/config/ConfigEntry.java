@@ -40,8 +40,8 @@ public record ConfigEntry(String key, String value, String source) {
     }
 
     /**
-     * Reads a password or a token from a file in UTF-8, or in UTF-16 with a byte order mark. The
-     * mark and the final line ends are not part of it.
+     * Reads a password or a token from a file in UTF-8. A leading byte order mark and the final
+     * line ends are not part of it.
      *
      * @throws IOException if the file cannot be read or decoded
      */

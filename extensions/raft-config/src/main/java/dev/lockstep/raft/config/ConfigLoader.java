@@ -19,7 +19,6 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,7 +63,7 @@ public final class ConfigLoader {
     }
 
     /**
-     * Adds a properties file in UTF-8, or in UTF-16 with a byte order mark.
+     * Adds a properties file in UTF-8. A leading byte order mark is ignored.
      *
      * @throws IOException if the file cannot be read or decoded
      */
@@ -144,22 +143,16 @@ public final class ConfigLoader {
 
     /** Adds the variables that start with {@code LOCKSTEP_}, except Kubernetes service links. */
     public ConfigLoader environment(Map<String, String> variables) {
-        return environment(variables, ConfigLoader::refuse, false);
+        return environment(variables, ConfigLoader::refuse);
     }
 
     /**
-     * Adds variables from an environment in which other programs use the prefix too. A start script
-     * may have its own {@code LOCKSTEP_JOIN}, so that counts as unknown unless it is a boolean, and
-     * {@code founders} is set here or by an earlier source.
+     * Adds variables from an environment in which other programs use the prefix too.
      *
      * @param onUnknown receives a message for each unknown variable, which is then skipped
      */
     public ConfigLoader environment(Map<String, String> variables, Consumer<String> onUnknown) {
-        return environment(variables, onUnknown, true);
-    }
 
-    private ConfigLoader environment(
-            Map<String, String> variables, Consumer<String> onUnknown, boolean isShared) {
         List<Setting> layer = new ArrayList<>();
         for (Map.Entry<String, String> variable : new TreeMap<>(variables).entrySet()) {
             String name = variable.getKey();
@@ -179,36 +172,9 @@ public final class ConfigLoader {
                 onUnknown.accept(unknown(setting, ENVIRONMENT_PREFIX + nearest));
             }
         }
-        if (isShared) {
-            skipForeignJoin(layer, onUnknown);
-        }
+
         // A variable is often empty by accident.
         return add(layer, sources + 1, false, setting -> false);
-    }
-
-    /** Releases before 0.10 skipped the variable, so services may run with one of their own. */
-    private void skipForeignJoin(List<Setting> layer, Consumer<String> onUnknown) {
-        boolean hasFounders =
-                Stream.concat(settings.values().stream(), layer.stream())
-                        .anyMatch(setting -> resolve(setting).name().equals("founders"));
-        for (Setting setting : List.copyOf(layer)) {
-            if (resolve(setting).name().equals("join") && !(hasFounders && isBoolean(setting))) {
-                layer.remove(setting);
-                onUnknown.accept(
-                        setting
-                                + ", which applies only as true or false, and if the environment or"
-                                + " a file sets founders");
-            }
-        }
-    }
-
-    private static boolean isBoolean(Setting setting) {
-        try {
-            boolean unused = Values.bool(setting.value());
-            return true;
-        } catch (IllegalArgumentException e) {
-            return false;
-        }
     }
 
     /**

@@ -20,15 +20,14 @@ class ConfigEntryTest {
         return Files.write(directory.resolve("file"), text.getBytes(charset));
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
-    void byteOrderMarkAndLineEndAreNotPartOfASecret(String charset) throws IOException {
-        assertThat(ConfigEntry.readSecret(write("\ufeffs\u00e9cret \r\n", charset)))
+    @Test
+    void byteOrderMarkAndLineEndAreNotPartOfASecret() throws IOException {
+        assertThat(ConfigEntry.readSecret(write("\ufeffs\u00e9cret \r\n", "UTF-8")))
                 .isEqualTo("s\u00e9cret ");
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"ISO-8859-1", "UTF-16LE", "X-UTF-32LE-BOM"})
+    @ValueSource(strings = {"ISO-8859-1", "UTF-16LE", "UTF-16", "X-UTF-16LE-BOM", "X-UTF-32LE-BOM"})
     void secretInAnotherEncodingIsRefused(String charset) throws IOException {
         Path file = write(charset.startsWith("ISO") ? "s\u00e9cret" : "secret", charset);
         assertThatIOException()

@@ -17,7 +17,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class ConfigLoaderTest {
     @TempDir private Path directory;
@@ -172,9 +171,8 @@ class ConfigLoaderTest {
                 .isEqualTo("groups.orders.lease-reads");
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
-    void readsFilesSavedOnWindows(String charset) throws IOException {
+    @Test
+    void readsFilesSavedOnWindows() throws IOException {
         String text =
                 String.join(
                         "\r\n",
@@ -184,9 +182,7 @@ class ConfigLoaderTest {
                         "  n2=[::1]:2",
                         "");
         HostConfig config =
-                minimal()
-                        .file(Files.write(directory.resolve("config"), text.getBytes(charset)))
-                        .load();
+                minimal().file(Files.writeString(directory.resolve("config"), text)).load();
         assertThat(config.directory()).isEqualTo(Path.of("link/../data"));
         assertThat(config.peers()).hasToString("[n1=127.0.0.1:1, n2=[::1]:2]");
     }

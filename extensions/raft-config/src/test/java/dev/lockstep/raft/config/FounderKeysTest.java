@@ -3,9 +3,8 @@ package dev.lockstep.raft.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatNoException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,34 +43,15 @@ class FounderKeysTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"true", "n2:8080", ""})
-    void sharedEnvironmentCanHaveAnotherProgramsJoinVariable(String value) {
-        List<String> ignored = new ArrayList<>();
+    @CsvSource({"true, founders", "n2:8080, true or false"})
+    void joinVariableOfASharedEnvironmentIsNotSkipped(String value, String message) {
+        Map<String, String> keys =
+                Map.of("cluster", "c", "node", "n1", "peers", ALONE, "storage.directory", "x");
         ConfigLoader loader =
                 HostConfig.loader()
-                        .map(
-                                Map.of(
-                                        "cluster",
-                                        "c",
-                                        "node",
-                                        "n1",
-                                        "peers",
-                                        ALONE,
-                                        "storage.directory",
-                                        "x"))
-                        .environment(Map.of("LOCKSTEP_JOIN", value), ignored::add);
-        assertThatNoException().isThrownBy(loader::load);
-        assertThat(ignored).singleElement().asString().contains("LOCKSTEP_JOIN");
-    }
-
-    @ParameterizedTest
-    @CsvSource({"true, 0", "n2:8080, 1"})
-    void sharedEnvironmentSetsJoinBesideFounders(String value, int ignoredCount) {
-        List<String> ignored = new ArrayList<>();
-        HostConfig.loader()
-                .environment(
-                        Map.of("LOCKSTEP_JOIN", value, "LOCKSTEP_FOUNDERS", "n1"), ignored::add);
-        assertThat(ignored).hasSize(ignoredCount);
+                        .map(keys)
+                        .environment(Map.of("LOCKSTEP_JOIN", value), unknown -> {});
+        assertThatThrownBy(loader::load).hasMessageContainingAll("LOCKSTEP_JOIN", message);
     }
 
     @Test

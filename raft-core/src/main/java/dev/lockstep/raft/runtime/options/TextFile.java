@@ -3,34 +3,33 @@ package dev.lockstep.raft.runtime.options;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Reads files of settings and secrets as editors and shells save them. */
+/** Reads files of settings, secrets and certificates, which are in UTF-8. */
 public final class TextFile {
     private TextFile() {}
 
     /**
-     * Returns the text of a file in UTF-8, or in UTF-16 with a byte order mark, without the mark.
+     * Returns the text of a file, without a leading byte order mark.
      *
      * @throws IOException if the file cannot be read or has another encoding
      */
     public static String read(Path file) throws IOException {
-        ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
-        int mark = bytes.remaining() < 2 ? 0 : bytes.getChar(0);
-        Charset charset =
-                mark == 0xFEFF || mark == 0xFFFE ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
-        String invalid = file + " is not valid " + charset + "; save it as UTF-8";
-        String text;
         try {
-            text = charset.newDecoder().decode(bytes).toString();
+            return decode(Files.readAllBytes(file));
         } catch (CharacterCodingException e) {
-            throw new IOException(invalid, e);
+            throw new IOException(file + " is not valid UTF-8; save it as UTF-8", e);
         }
-        if (text.indexOf('\0') >= 0) { // UTF-32, or UTF-16 without a mark
-            throw new IOException(invalid);
+    }
+
+    /** Decodes the content of a file like {@link #read}. */
+    public static String decode(byte[] content) throws CharacterCodingException {
+        String text =
+                StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(content)).toString();
+        if (text.indexOf('\0') >= 0) { // ASCII in UTF-16 decodes, but to another text
+            throw new CharacterCodingException();
         }
         return withoutByteOrderMark(text);
     }

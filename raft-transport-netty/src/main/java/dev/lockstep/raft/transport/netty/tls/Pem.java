@@ -1,9 +1,10 @@
 package dev.lockstep.raft.transport.netty.tls;
 
+import dev.lockstep.raft.runtime.options.TextFile;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
+import java.nio.charset.CharacterCodingException;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyPair;
@@ -35,23 +36,29 @@ final class Pem {
     static List<X509Certificate> certificates(byte[] file) throws GeneralSecurityException {
         CertificateFactory factory = CertificateFactory.getInstance("X.509");
         List<Certificate> all = new ArrayList<>();
-        for (Block block : blocks(file, ".*CERTIFICATE|PKCS.*|CMS")) {
-            all.addAll(factory.generateCertificates(new ByteArrayInputStream(block.decode())));
-        }
         String none =
                 "it holds no certificate (BEGIN CERTIFICATE). If it is a PKCS#12 or JKS file,"
                         + " configure it as a key store or trust store";
-        if (all.isEmpty()) {
+        if (isDer(file)) {
             try {
                 all.addAll(factory.generateCertificates(new ByteArrayInputStream(file)));
             } catch (CertificateException e) {
                 throw new CertificateException(none, e);
+            }
+        } else {
+            for (Block block : blocks(file, ".*CERTIFICATE|PKCS.*|CMS")) {
+                all.addAll(factory.generateCertificates(new ByteArrayInputStream(block.decode())));
             }
         }
         if (all.isEmpty()) {
             throw new CertificateException(none);
         }
         return all.stream().map(X509Certificate.class::cast).toList();
+    }
+
+    /** A certificate is a sequence with a length in the long form, which starts no UTF-8 text. */
+    private static boolean isDer(byte[] file) {
+        return file.length > 1 && file[0] == SEQUENCE && file[1] < 0;
     }
 
     /** Returns the file's key with the public key of the certificate that it belongs to. */
@@ -145,14 +152,16 @@ final class Pem {
 
     private static List<Block> blocks(byte[] file, String labelRegex)
             throws GeneralSecurityException {
-        // Windows PowerShell redirects output as UTF-16 with a byte order mark.
-        int mark = file.length < 2 ? 0 : ByteBuffer.wrap(file).getChar();
-        String text =
-                new String(
-                        file,
-                        mark == 0xfeff || mark == 0xfffe
-                                ? StandardCharsets.UTF_16
-                                : StandardCharsets.ISO_8859_1);
+        String text;
+        try {
+            text = TextFile.decode(file);
+        } catch (CharacterCodingException e) {
+            throw new GeneralSecurityException(
+                    "it is not PEM in UTF-8. If it is text, save it as UTF-8. Configure a PKCS#12 or"
+                            + " JKS file as a key store or trust store, and convert a key in DER"
+                            + " with: openssl pkcs8 -topk8 -nocrypt -inform DER -in OLD -out NEW",
+                    e);
+        }
         List<Block> blocks = new ArrayList<>();
         Matcher begin = BEGIN.matcher(text);
         while (begin.find()) {
@@ -175,7 +184,7 @@ final class Pem {
         int line = Math.max(text.lastIndexOf('\n', start), text.lastIndexOf('\r', start)) + 1;
         // Concatenated files leave an END line or a UTF-8 byte order mark before BEGIN.
         return !label.endsWith("KEY")
-                && !text.substring(line, start).matches("(-----END [^-]+-----)?(\\xef\\xbb\\xbf)?");
+                && !text.substring(line, start).matches("(-----END [^-]+-----)?\\uFEFF?");
     }
 
     private record Block(String label, String body) {

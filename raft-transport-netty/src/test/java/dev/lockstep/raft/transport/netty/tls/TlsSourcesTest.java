@@ -19,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.util.Base64;
@@ -94,7 +95,7 @@ class TlsSourcesTest extends LeakChecked {
     }
 
     @Test
-    void toleratesEncodingsAndSurroundingText() throws Exception {
+    void toleratesByteOrderMarksDerAndSurroundingText() throws Exception {
         String text =
                 ("\ufeff"
                                 + leaf.pem().strip()
@@ -105,9 +106,27 @@ class TlsSourcesTest extends LeakChecked {
         TlsOptions options = text(text);
         assertThat(KeyMaterial.read(TestNet.keySources(options)).chain())
                 .containsExactly(leaf.certificate(), ca.certificate());
-        Files.writeString(options.certificate(), text, StandardCharsets.UTF_16LE);
         Files.write(options.trusted(), ca.certificate().getEncoded());
         assertPresents(start(options), leaf);
+    }
+
+    @Test
+    void trustsEachCaOfConcatenatedFilesWithByteOrderMarks() throws Exception {
+        TestCertificate next = TestCertificate.root("next", "EC");
+        write("ca.crt", "\ufeff# Z\u00fcrich\n" + ca.pem() + "\ufeff" + next.pem());
+        assertThat(KeyMaterial.read(TestNet.keySources(pem(leaf))).trusted())
+                .containsExactly(ca.certificate(), next.certificate());
+    }
+
+    /** PowerShell 5 appends in UTF-16, and a CA must not be skipped unnoticed. */
+    @Test
+    void fileWithAPartInAnotherEncodingIsRefused() throws Exception {
+        TlsOptions options = pem(leaf);
+        String next = TestCertificate.root("next", "EC").pem();
+        Files.writeString(
+                options.trusted(), next, StandardCharsets.UTF_16LE, StandardOpenOption.APPEND);
+        assertThatThrownBy(() -> KeyMaterial.read(TestNet.keySources(options)))
+                .hasMessageContainingAll(options.trusted().toString(), "save it as UTF-8");
     }
 
     @Test
