@@ -155,7 +155,7 @@ final class SessionTable {
         return quotaBytes;
     }
 
-    /** Sets the quota. An empty table has none, so that older versions can read its snapshot. */
+    /** Sets the quota. An empty table has none. */
     void quotaBytes(long bytes) {
         quotaBytes = sessions.size() == 0 ? 0 : bytes;
     }

@@ -11,8 +11,8 @@ import java.util.TreeMap;
  * The groups that a cluster's hosts store, whether open or not.
  *
  * @param hosts for each group, the nodes that have a replica other than a witness; both are sorted
- * @param silent the peers and members that did not list their groups, because they are unreachable
- *     or run a release before 0.6. They may have further groups
+ * @param silent the peers and members that did not list their groups, because they are unreachable.
+ *     They may have further groups
  * @since 0.6
  */
 public record ClusterGroups(Map<GroupId, List<NodeId>> hosts, List<NodeId> silent) {

@@ -40,7 +40,7 @@ public interface GroupClient {
      * one when it is created, restored or recovered. Store it with any index that you keep.
      *
      * @return the ID, which for a remote client is the one that it last met. It is empty before
-     *     bootstrap or the first response, and with hosts that are too old to report it
+     *     bootstrap or the first response
      */
     default Optional<UUID> history() {
         return Optional.empty();

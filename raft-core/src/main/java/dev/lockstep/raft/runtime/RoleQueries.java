@@ -19,7 +19,7 @@ import java.util.function.Supplier;
  * this node as a voter. The replies go to the replica's {@link Participation}. Thread-safe.
  */
 final class RoleQueries implements RaftListener {
-    /** In election timeouts. A leader before 0.6 never tells a role. */
+    /** In election timeouts. */
     private static final int LONGEST_WAIT = 8;
 
     private final HostIdentity self;

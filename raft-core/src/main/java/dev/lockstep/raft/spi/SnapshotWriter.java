@@ -57,7 +57,7 @@ public final class SnapshotWriter {
         head.put((byte) name.length).put(name).putInt(membership.size());
         membership.writeTo(head);
         if (meta.withoutCommands()) {
-            head.put((byte) 1); // earlier versions ignore the rest of the header
+            head.put((byte) 1);
         }
         head.putInt(HEAD_SIZE_AT, head.capacity());
         part.update(head.array(), 0, head.position());

@@ -4,7 +4,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.SslHandler;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -13,12 +12,6 @@ import java.util.function.Supplier;
  */
 final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     private static final int TLS_HANDSHAKE = 22;
-
-    /**
-     * A plaintext client before 0.9 sends nothing, and waits 5 s to be greeted. A TLS client that
-     * is later than this redials, but one before 0.9 fails its calls.
-     */
-    private static final long WAIT_MILLIS = 2000;
 
     private final Supplier<SslHandler> tls;
     private boolean isDecided;
@@ -29,27 +22,19 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelActive(ChannelHandlerContext context) {
-        var unused =
-                context.executor()
-                        .schedule(() -> decide(context, false), WAIT_MILLIS, TimeUnit.MILLISECONDS);
+        // The next handler is activated by the first byte, which every client sends unasked.
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         ByteBuf in = (ByteBuf) message;
-        if (in.isReadable()) {
-            decide(context, in.getByte(in.readerIndex()) == TLS_HANDSHAKE);
-        }
-        context.fireChannelRead(in);
-    }
-
-    private void decide(ChannelHandlerContext context, boolean isTls) {
-        if (!isDecided && context.channel().isActive()) {
+        if (!isDecided && in.isReadable() && context.channel().isActive()) {
             isDecided = true;
-            if (isTls) {
+            if (in.getByte(in.readerIndex()) == TLS_HANDSHAKE) {
                 context.pipeline().addAfter(context.name(), null, tls.get());
             }
             context.fireChannelActive();
         }
+        context.fireChannelRead(in);
     }
 }

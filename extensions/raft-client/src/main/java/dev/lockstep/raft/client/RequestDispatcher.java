@@ -449,7 +449,7 @@ final class RequestDispatcher {
 
     private void fail(long id, Request.ToGroup request, RaftException cause) {
         Response.Failure failure = new Response.Failure(cause);
-        // An earlier client numbers no epochs for its session commands, and sends 0.
+        // Epoch 0 stands for a command that has no order.
         if (request instanceof Request.Proposal proposal
                 && proposal.epoch() != 0
                 && !proposal.isUrgent()

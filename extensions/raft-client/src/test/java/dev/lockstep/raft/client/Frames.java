@@ -12,19 +12,19 @@ import java.util.zip.CRC32C;
 public final class Frames {
     private Frames() {}
 
-    /** Returns a frame of version 1. */
+    /** Returns a frame whose ID is also its number. */
     public static byte[] frame(long id, Body content) {
-        return frame(id, content, 0);
+        return frame(id, content, Math.toIntExact(id));
     }
 
-    static byte[] frame(long id, Body content, int frameNumber) {
+    public static byte[] frame(long id, Body content, int frameNumber) {
         ByteBuf body = Unpooled.buffer().writeLong(id);
         content.writeTo(body);
         ByteBuf header = Unpooled.copyInt(body.readableBytes(), crc(body) + frameNumber);
         return ByteBufUtil.getBytes(header.writeBytes(body));
     }
 
-    /** Sends a frame of version 1. */
+    /** Sends a frame whose ID is also its number. */
     static void send(Socket socket, long id, Body content) throws IOException {
         socket.getOutputStream().write(frame(id, content));
     }

@@ -98,7 +98,7 @@ class HistoryChangeTest {
         try (Socket socket = new Socket()) {
             socket.connect(Address.parse(address).resolve());
             assertThat(receive(socket)).isInstanceOf(Response.Welcome.class);
-            exchange(socket, 0, new Request.Hello(1, ""));
+            exchange(socket, 0, new Request.Hello(2, ""));
             exchange(socket, 1, new Request.Describe("g", new UUID(1, 2)));
             Response rejected = exchange(socket, 2, new Request.Propose("g", 1, X));
             exchange(socket, 3, new Request.Describe("g", remote.history().orElseThrow()));

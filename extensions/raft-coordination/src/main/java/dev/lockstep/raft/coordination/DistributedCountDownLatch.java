@@ -54,7 +54,7 @@ public final class DistributedCountDownLatch {
 
     /**
      * Sets the count to zero, which frees the latch's space, and returns whether it was not zero.
-     * Waiters return as if it had been counted down. Refused until all members run 0.4.0 or later.
+     * Waiters return as if it had been counted down.
      */
     public boolean delete() {
         return !connection.await(

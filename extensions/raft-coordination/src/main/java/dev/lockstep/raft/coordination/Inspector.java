@@ -81,8 +81,7 @@ public final class Inspector {
     }
 
     /**
-     * Lists the leases that were granted under a {@link CoordinationPolicy}, oldest first. The host
-     * that answers must run 0.4.0 or later.
+     * Lists the leases that were granted under a {@link CoordinationPolicy}, oldest first.
      *
      * @param owner the policy's owner name, or the {@code #hash} that {@code RaftHost.resources()}
      *     shows in its place
@@ -121,8 +120,7 @@ public final class Inspector {
      * Sets a latch to zero, which frees its space. Its waiters return as if it had been counted
      * down.
      *
-     * @return a future that completes with whether it was not zero. It fails with {@link NotDone}
-     *     ({@code REFUSED}) until all members run 0.4.0 or later
+     * @return a future that completes with whether it was not zero
      */
     public CompletableFuture<Boolean> deleteLatch(String name) {
         Wire.checkName(name);
@@ -181,8 +179,7 @@ public final class Inspector {
     /**
      * Tells one holder's client to give up a lock, a leadership or permits. That client reports the
      * loss and releases, and keeps its lease and its other locks. A client that is cut off does so
-     * when it returns, unless its lease expires first. A client before 0.5.0 ignores the request;
-     * use {@link #revokeLease} for it.
+     * when it returns, unless its lease expires first.
      *
      * @param token the holder's fencing token, so that a later holder is never affected
      * @return a future that completes, once the request is committed, with whether the token held

@@ -38,8 +38,7 @@ public final class RocksSettings {
      * Returns a copy whose store keeps no hash of its rows. A {@code put} then does not read the
      * old value, but <b>replicas that differ are not noticed</b>.
      *
-     * <p>Lockstep 0.5 refuses such a store and its checkpoints. A store that is opened with the
-     * hash again first reads all its rows.
+     * <p>A store that is opened with the hash again first reads all its rows.
      */
     public RocksSettings withoutRowHash() {
         return new RocksSettings(memory, false, options);

@@ -20,8 +20,7 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>An outcome is {@code +} if the row was decoded or else {@code -}, and its {@link RowHash}.
- * Hashes, keys and values are hexadecimal. Lockstep 0.6 deletes these records, so none outlasts a
- * rollback.
+ * Hashes, keys and values are hexadecimal.
  *
  * @param coverage null if the previous release recorded nothing
  * @param outcomes whether a row was decoded, by its hash

@@ -5,10 +5,7 @@ import java.util.function.LongSupplier;
 
 /** Offers a store's running hash for comparisons by time. */
 record RunningHasher(Store store) implements StateHasher {
-    /**
-     * Returns 0, because hosts of 0.5 have no hasher and report the same hash as their {@code
-     * stateHash}.
-     */
+    /** Returns 0, because the hash is the same as the machine's {@code stateHash}. */
     @Override
     public long scheme() {
         return 0;

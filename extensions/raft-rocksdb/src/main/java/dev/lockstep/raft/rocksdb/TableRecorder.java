@@ -133,7 +133,7 @@ final class TableRecorder {
     }
 
     private void saveCoverage() {
-        // Lockstep 0.6 reads only the first record, and would halt for a rejected value.
+        // The first record covers only a table without failures; the second is exact.
         unsaved.put(
                 name,
                 Optional.of(

@@ -186,8 +186,7 @@ final class EndedLockSweeper {
 
     /**
      * Asks a rate limiter, whose response alone tells a remote client the log time. {@code
-     * CoordinationPolicy} admits this very request. If it is refused, as by a host before 0.8, no
-     * lock counts as ended.
+     * CoordinationPolicy} admits this very request. If it is refused, no lock counts as ended.
      */
     private Instant logTime() {
         try {

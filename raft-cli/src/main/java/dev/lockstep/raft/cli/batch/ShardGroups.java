@@ -74,7 +74,7 @@ public enum ShardGroups {
                             found -> found.sets().stream().anyMatch(set -> set.version() > 0))
                     .sets();
         } catch (CommandException e) {
-            return List.of(); // an older node; a host of a set refuses changes of members itself
+            return List.of(); // a host of a set refuses changes of members itself
         }
     }
 }

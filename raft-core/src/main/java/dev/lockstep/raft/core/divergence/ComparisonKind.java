@@ -10,16 +10,13 @@ public enum ComparisonKind {
     /** After the state has changed. State hashers run within their budget. */
     BY_TIME(Payload.of(1)),
 
-    /** For a replica that has just opened. Versions before 0.5 take it for {@link #BY_TIME}. */
+    /** For a replica that has just opened. */
     URGENT(Payload.of(2)),
 
-    /**
-     * Like {@link #BY_TIME}, for which versions before 0.6 take it, while the replicas' schemes
-     * differ.
-     */
+    /** Like {@link #BY_TIME}, but in parts, while the replicas' schemes differ. */
     IN_PARTS(Payload.of(3)),
 
-    /** Like {@link #URGENT}, without parts. Versions before 0.7 take it for {@link #BY_TIME}. */
+    /** Like {@link #URGENT}, without parts. */
     URGENT_WHOLE(Payload.of(4));
 
     @SuppressWarnings("ImmutableEnumChecker") // a payload is immutable

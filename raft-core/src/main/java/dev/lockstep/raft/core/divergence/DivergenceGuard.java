@@ -52,7 +52,6 @@ public final class DivergenceGuard {
     public void onVerdict(StateVerdict verdict) {
         StateHash mine = counterpartOf(verdict.agreed());
         StateHash.Part part = verdict.part();
-        // Earlier versions also send verdicts on the sessions.
         if (mine != null && HashRound.difference(mine, verdict.agreed()) == part) {
             distrusted = true;
             transitions.halt(fault(part, mine, verdict.agreed()));

@@ -5,7 +5,7 @@ import java.util.Map;
 
 /**
  * The entries of {@link StateHash#parts} that predict a difference after a deploy. Two schemes
- * never give one of these keys different values, so earlier versions find no difference in them.
+ * never give one of these keys different values, so they never count as a difference.
  */
 public final class SplitParts {
     /** Keeps these keys apart from a hasher's own. It never changes. */

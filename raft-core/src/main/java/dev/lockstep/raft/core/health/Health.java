@@ -163,7 +163,7 @@ public final class Health {
     /**
      * Neither priority nor balancing may choose a replica whose state may be found to differ. A
      * learner's priority only tells the leader that its promotion need not wait for a comparison.
-     * If its hash throws, a comparison would show nothing, and halt voters before 0.8.
+     * If its hash throws, a comparison would show nothing.
      */
     public int reportedPriority(Membership members, boolean hasSeenCommands) {
         boolean isInDoubt = standing == Standing.PENDING && hasSeenCommands;

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A new replica asks for its comparison itself, so the leader normally only reads the result. A
  * learner that {@linkplain Progress#saysCleared says that it is cleared} was cleared by an earlier
- * leader, needs no comparison, or predates 0.6. The leader starts a comparison for any other
- * learner that does not ask.
+ * leader, or needs no comparison. The leader starts a comparison for any other learner that does
+ * not ask.
  *
  * <p>Time is counted in heartbeats, so that pauses and quiescence do not end a wait.
  */
@@ -36,7 +36,7 @@ final class PromotionGate {
     /** Bounds the wait for a hash that never ends, which looks like a slow one. */
     static final int MAX_TIMEOUTS = 600;
 
-    /** The exported name covers both waits, because released hosts cannot tell them apart. */
+    /** The exported name covers both waits, because hosts of 0.10 cannot tell them apart. */
     static final PromotionWait RESTORING_OR_COMPARING = PromotionWait.COMPARING;
 
     final Progress learner;
@@ -160,8 +160,7 @@ final class PromotionGate {
         } else if (quiet > QUIET_TIMEOUTS * timeout
                 && waited >= evidence.nextRequestNanos
                 && leader.canCompare()) {
-            // Versions before 0.7 may miss a request without parts.
-            leader.onCompareUrgently(Long.MAX_VALUE, evidence.nextRequestNanos == 0);
+            leader.onCompareUrgently(Long.MAX_VALUE, true);
             evidence.nextRequestNanos = 2 * waited + RETRY_TIMEOUTS * timeout;
         }
     }
@@ -200,7 +199,7 @@ final class PromotionGate {
         if (evidence.saysCleared && !learner.saysCleared()) {
             onConnected(); // the replica was reopened, or has found a difference
         }
-        // Version 0.6 lowers its priority only once it has received a command.
+        // A learner that has yet to receive the log may not know that it needs a comparison.
         evidence.saysCleared = learner.saysCleared() && catchUp.hasReachedLog();
     }
 

@@ -17,8 +17,9 @@ import java.util.TreeSet;
  * the election timeout. Connection events would not do: they are late when packets are dropped, and
  * say nothing about a host that never connected.
  *
- * <p>Older versions drop probes. The leader recognizes them because they do not respond to a direct
- * probe either, and leaves their unknown links out of any decision to move leadership.
+ * <p>A custom transport may drop probes. The leader recognizes such hosts because they do not
+ * respond to a direct probe either, and leaves their unknown links out of any decision to move
+ * leadership.
  *
  * <p>While a member is missing, the leader probes it through each voter that could lead. A response
  * proves a link in both directions. Once one arrives, the leader probes all links of those voters,

@@ -95,6 +95,6 @@ final class StoreAdoption {
                         + " has a store with existing data, but its group was bootstrapped without"
                         + " that data. The store is unchanged. To join the group, open it with an"
                         + " empty store. To keep the data, bootstrap a new group with this node"
-                        + " as an initial voter, on hosts of release 0.5 or later.");
+                        + " as an initial voter.");
     }
 }

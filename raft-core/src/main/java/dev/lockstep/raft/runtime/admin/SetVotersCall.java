@@ -145,7 +145,7 @@ final class SetVotersCall {
             NodeId node = member.node();
             ReplicaId responder = running.get(node);
             if (responder == null) {
-                replica.identify(node, loop.clock().nanoTime(), from -> running.put(node, from));
+                replica.identify(node, from -> running.put(node, from));
                 silent.add(node);
             } else if (wanted.contains(node) && !responder.equals(member)) {
                 refuse(node + " has lost its directory, and has no vote until you replace it");

@@ -91,7 +91,6 @@ final class VoterCheck implements Predicate<ReplicaId> {
         if (!voter.equals(running) && !voter.node().equals(replica.core().self().node())) {
             replica.identify(
                     voter.node(),
-                    loop.clock().nanoTime(),
                     responder -> {
                         running = responder;
                         loop.post(recheck);

@@ -15,11 +15,10 @@ import org.jspecify.annotations.Nullable;
  * Bounds the session results of all groups of a host, in two steps. Thread-safe.
  *
  * <p>The groups share a quarter of the smallest member's budget by {@link FairShare#STORED}, as
- * replicated quotas that refuse commands. A group gets its quota only when it nears it, because
- * older versions cannot follow a log that has one.
+ * replicated quotas that refuse commands. A group gets its quota only when it nears it.
  *
  * <p>A quota arrives too late for a burst, is exceeded by one result per group, and cannot be set
- * while a member is old or down. The host therefore also has a local limit, shared by the same
+ * while a member is unknown or down. The host therefore also has a local limit, shared by the same
  * rule, beyond which it runs a command and returns its result, but does not retain the result for a
  * retry.
  *

@@ -76,8 +76,8 @@ public record BackupManifest(
     }
 
     /**
-     * Returns the warning that names a group of other hosts. It is no field of its own, so that
-     * earlier releases read the manifest and print it.
+     * Returns the warning that names a group of other hosts. Stored manifests have no other record
+     * of it.
      */
     public static String lacksWarning(GroupId group, List<NodeId> hosts) {
         return "group "

@@ -27,7 +27,7 @@ import java.util.zip.InflaterInputStream;
  *   text    entry *(";" entry)
  *   entry   schema ":" ("*" / key *("," key))
  *   schema  in unpadded URL-safe Base64: the description in UTF-8 and zlib, then the rest of the
- *           {@link SchemaId}, which release 0.4 does not read
+ *           {@link SchemaId}
  *   key     a group's key, unsigned and in base 36
  * </pre>
  *

@@ -44,7 +44,7 @@ public final class AttributeExchange {
     static final String TIMEOUTS = "lockstep.election-timeouts";
     private static final long FIRST_RETRY_NANOS = Duration.ofMillis(100).toNanos();
 
-    /** A host of an older version never replies, and cannot be told from a lossy link. */
+    /** A custom transport may drop every request, and cannot be told from a lossy link. */
     private static final long MAX_RETRY_NANOS = Duration.ofMinutes(1).toNanos();
 
     /** Beyond this number, each new peer evicts a disconnected one. */
@@ -205,7 +205,7 @@ public final class AttributeExchange {
     public void connected(NodeId node) {
         Peer peer = peer(node);
         peer.connected = true;
-        peer.attributes = Map.of(); // it may have restarted, on a version that never replies
+        peer.attributes = Map.of(); // it may have restarted, with other attributes
         peer.timeouts = "";
         reviewTimeouts();
         table.forgetConnection(node);
@@ -247,7 +247,8 @@ public final class AttributeExchange {
         }
     }
 
-    public void onReply(NodeId from, long id, Map<String, String> attributes) {
+    /** Returns whether the reply counts, because it answers the latest request. */
+    public boolean onReply(NodeId from, long id, Map<String, String> attributes) {
         Peer peer = peer(from);
         if (peer.pendingRequest != NONE && id == peer.pendingRequest) {
             peer.pendingRequest = NONE;
@@ -264,7 +265,9 @@ public final class AttributeExchange {
                 observationsChanged();
             }
             observe(from, HostCapabilities.in(attributes));
+            return true;
         }
+        return false;
     }
 
     private void observe(NodeId node, HostCapabilities capabilities) {

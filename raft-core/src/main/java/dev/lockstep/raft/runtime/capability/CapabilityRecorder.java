@@ -18,7 +18,7 @@ import org.slf4j.Logger;
  *
  * <p>The record is text: the number of the boot that wrote it, a line with this host's command
  * schemas, and then one line per observation. Every boot rewrites it. A gap in the numbers shows
- * that an older version has run in between, and has not recorded the rollbacks that it saw.
+ * that a boot in between has not recorded the rollbacks that it saw.
  */
 public final class CapabilityRecorder {
     private static final Logger LOG = Loggers.of(CapabilityRecorder.class);

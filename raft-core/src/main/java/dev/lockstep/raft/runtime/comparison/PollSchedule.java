@@ -8,7 +8,7 @@ import java.util.function.LongSupplier;
 
 /** Decides when a replica asks for its standing, and when it has waited too long. */
 final class PollSchedule {
-    /** A leader that does not respond for this many election timeouts predates the request. */
+    /** After this many election timeouts without a response, the request counts as dropped. */
     private static final int SILENT_TIMEOUTS = 3;
 
     /**

@@ -44,7 +44,7 @@ public final class ComparisonCheck {
                         + Phrases.groups(groups)
                         + " was not compared with the other replicas' when it opened: "
                         + status.cause();
-        // The application's own choice leaves nothing to do, and doctor's summary as in 0.5.
+        // The application's own choice leaves nothing to do.
         HostFinding finding =
                 status.standing() == Standing.CLEARED
                         ? HostFinding.ok(NAME, message)

@@ -108,7 +108,7 @@ public final class StoreCheck {
             }
         }
         if (!open.isEmpty()) {
-            // No alarm: every store of release 0.5 is like this, and its upgrade must not fail.
+            // No alarm: every store that release 0.5 created is like this.
             findings.add(
                     HostFinding.notChecked(
                             PermissionCheck.NAME,

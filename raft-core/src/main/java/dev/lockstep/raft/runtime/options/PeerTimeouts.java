@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
  * The election timeouts of the connected hosts, which limit this host's heartbeat interval. A host
  * loses its run-time changes when it restarts, so its timeout can stop fitting at any time.
  *
- * <p>Hosts advertise only the timeouts that were changed at run time. Any other, and every timeout
- * of an older version, is assumed to equal the one that is configured here.
+ * <p>Hosts advertise only the timeouts that were changed at run time. Any other is assumed to equal
+ * the one that is configured here.
  *
  * <p>If a leader's heartbeat interval exceeds a third of a connected peer's timeout, it uses a
  * tenth of that timeout instead.

@@ -2,9 +2,7 @@ package dev.lockstep.raft.runtime.peer;
 
 import static dev.lockstep.raft.runtime.peer.PeerRequestFormat.decodeResponse;
 
-import dev.lockstep.raft.message.LogTimeReply;
 import dev.lockstep.raft.message.Message;
-import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.ReplicaId;
 import java.time.Duration;
@@ -26,9 +24,6 @@ public final class PendingRequests {
     private final Map<Object, Pending> byKey = new ConcurrentHashMap<>();
 
     private record Pending(BiConsumer<ReplicaId, Object> onReply, Consumer<NotDone> onClose) {}
-
-    /** The key of a request for log time, whose ID is not unique. */
-    private record Asked(NodeId node, long nanos) {}
 
     private record Read(long id) {}
 
@@ -53,15 +48,6 @@ public final class PendingRequests {
         byKey.put(request.id(), new Pending(onReply, onClose));
     }
 
-    /** Passes the replica that responds on a node to the callback, once. */
-    public void expectSender(
-            NodeId node,
-            PeerRequest.LogTime request,
-            Duration limit,
-            Consumer<ReplicaId> callback) {
-        expectOnce(new Asked(node, request.id()), limit, (from, reply) -> callback.accept(from));
-    }
-
     /** Passes the replica that responds to the callback, once, whether it leads or not. */
     public void expectSender(
             PeerRequest.Leadership request, Duration limit, Consumer<ReplicaId> callback) {
@@ -75,9 +61,7 @@ public final class PendingRequests {
     }
 
     private void expectOnce(Object key, Duration limit, BiConsumer<ReplicaId, Object> onReply) {
-        Pending earlier = byKey.get(key);
-        BiConsumer<ReplicaId, Object> first =
-                earlier == null ? (from, reply) -> byKey.remove(key) : earlier.onReply();
+        BiConsumer<ReplicaId, Object> first = (from, reply) -> byKey.remove(key);
         byKey.put(key, new Pending(first.andThen(onReply), why -> {}));
         timer.accept(() -> byKey.remove(key), limit.toNanos());
     }
@@ -87,11 +71,9 @@ public final class PendingRequests {
         return byKey.remove(id) != null;
     }
 
-    /** Delivers a reply. Returns false if it may be for a proposal or the log's clock. */
+    /** Delivers a reply. Returns false if it may be for a proposal. */
     public boolean deliver(ReplicaId from, long id, Message reply) {
-        return reply instanceof LogTimeReply
-                ? run(new Asked(from.node(), id), from, reply)
-                : run(id, from, reply) || !PeerRequestFormat.mayBeProposal(id);
+        return run(id, from, reply) || !PeerRequestFormat.mayBeProposal(id);
     }
 
     /** Returns whether a read's ID is from {@link #expectReadIndex}, and not a client's. */

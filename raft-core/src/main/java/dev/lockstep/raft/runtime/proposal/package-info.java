@@ -11,9 +11,9 @@
  *
  * <p>Keep-alives ({@code proposeUrgent}) use {@code ForwardProposal.URGENT_STREAM}. They have no
  * order, are never held by {@code ProposalGate}, overtake queued replies, and complete without the
- * completion loop or the callback executor. Releases 0.1 and 0.2 queue them as usual. The apply
- * thread of a {@code KeepAliveMachine} never calls the callback executor itself, because the
- * executor may block. It hands such calls to the completion loop.
+ * completion loop or the callback executor. The apply thread of a {@code KeepAliveMachine} never
+ * calls the callback executor itself, because the executor may block. It hands such calls to the
+ * completion loop.
  */
 @NullMarked
 package dev.lockstep.raft.runtime.proposal;

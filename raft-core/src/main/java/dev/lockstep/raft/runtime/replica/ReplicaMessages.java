@@ -158,9 +158,8 @@ final class ReplicaMessages {
             long now = loop.clock().nanoTime();
             long timeoutNanos = driver.options().electionTimeout().toNanos();
             loop.delays().responded(from.node(), reply.sentNanos(), now, timeoutNanos);
-            if (admin.pending == null || !admin.pending.deliver(from, reply.sentNanos(), reply)) {
-                logTime.onReply(from, reply);
-            }
+
+            logTime.onReply(from, reply);
 
         } else if (message instanceof EntryCopy copy && !loader.isCopy(copy.entry())) {
             String text =

@@ -16,7 +16,7 @@ import dev.lockstep.raft.spi.Clock;
  * replica that restarts or joins does not know how old the last one is.
  *
  * <p>The exchange bypasses the core and has no timer, so it never ends quiescence. Nothing waits
- * for a reply, because older versions send none.
+ * for a reply, because a custom transport may drop it.
  *
  * <p>A follower sends {@code RequestLogTime} to each new leader, and every 10 s unless it is
  * quiescent. The reply and its round trip give an interval for the leader's time. The follower

@@ -108,7 +108,7 @@ public final class WitnessGroups {
 
     /** Opens or closes a group, of which a host has told the name or that it lacks it. */
     public void named(NodeId from, long key, @Nullable String name) {
-        if (active && key != GroupNames.ALL) { // an older host replies with its attributes
+        if (active && key != GroupNames.ALL) {
             loop.post(() -> openOrClose(from, key, name));
         }
     }

@@ -16,7 +16,7 @@ import java.util.function.UnaryOperator;
 public record RewritingTransport(Transport carrier, UnaryOperator<Message> rewrite)
         implements Transport {
     /** Answers no request for attributes, and lets no change await a comparison. */
-    public static Message likeFirstRelease(Message message) {
+    public static Message withoutOptionalContent(Message message) {
         if (message instanceof RequestChange request) {
             return new RequestChange(request.id() & Long.MAX_VALUE, request.change());
         }

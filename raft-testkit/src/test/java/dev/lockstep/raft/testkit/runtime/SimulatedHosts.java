@@ -43,7 +43,7 @@ public final class SimulatedHosts {
 
     /** Keeps the hosts that start from now on from telling their versions. */
     public void dropAttributes() {
-        rewrite = RewritingTransport::likeFirstRelease;
+        rewrite = RewritingTransport::withoutOptionalContent;
     }
 
     /** Gives the hosts that start from now on a {@link RewritingTransport}. */

@@ -16,6 +16,7 @@ import dev.lockstep.raft.message.RequestSleep;
 import dev.lockstep.raft.message.RequestVote;
 import dev.lockstep.raft.message.Resignation;
 import dev.lockstep.raft.message.SleepReply;
+import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.message.StateReport;
 import dev.lockstep.raft.message.StateVerdict;
 import dev.lockstep.raft.message.TimeoutNow;
@@ -30,6 +31,7 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.StateHash;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -119,7 +121,7 @@ final class MessageText {
             case "forward" ->
                     new ForwardProposal(
                             term, command.number("id"), Payload.of(command.value("text")));
-            case "state-report" -> new StateReport(term, stateHash(command));
+            case "state-report" -> new StateReport(term, stateHash(command), Standing.CLEARED, 0);
             case "state-verdict" ->
                     new StateVerdict(
                             term,
@@ -135,7 +137,10 @@ final class MessageText {
                 command.number("log", 0),
                 command.number("sessions", 0),
                 command.has("machine"),
-                command.number("machine", 0));
+                command.number("machine", 0),
+                0,
+                0,
+                Map.of());
     }
 
     static LogPosition position(String text) {

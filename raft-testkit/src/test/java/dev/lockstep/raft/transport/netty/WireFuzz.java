@@ -60,7 +60,8 @@ public final class WireFuzz {
                                 NodeId.of("n2"),
                                 5,
                                 1000,
-                                PeerAddress.parse("n1=n1.example.org:7001")));
+                                PeerAddress.parse("n1=n1.example.org:7001"),
+                                "0.11.0"));
         List<byte[]> seeds = new ArrayList<>();
         seeds.add(
                 frames.encode(

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.transport.netty.codec.Frame;
-import dev.lockstep.raft.transport.netty.codec.HandshakeChecksum;
 import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -27,19 +26,18 @@ class CorruptLinkTest extends LeakChecked {
             TestHost n2 = net.start(Samples.identity("n2", 1), impatient);
             try (RawPeer n1 = RawPeer.dial(n2.address())) {
                 Frame.Hello hello =
-                        new Frame.Hello(1, 1, Samples.identity("n1", 1), n2.node, 42, 100, null);
-                n1.send(
-                        HandshakeFrames.magic(),
-                        HandshakeChecksum.append(HandshakeFrames.encode(hello)));
+                        new Frame.Hello(
+                                1, 1, Samples.identity("n1", 1), n2.node, 42, 100, null, "");
+                n1.send(HandshakeFrames.magic(), RawPeer.frame(hello));
                 assertThat(n1.read()).isInstanceOf(Frame.HelloAck.class);
-                n1.send(ByteBuffer.allocate(12).putInt(~100_000).putInt(100_000).array());
+                n1.sendUnwrapped(ByteBuffer.allocate(12).putInt(~100_000).putInt(100_000).array());
                 await().ignoreExceptionsInstanceOf(IOException.class)
                         .until(
                                 () -> {
                                     if (n2.counters().keepaliveTimeouts() > 0) {
                                         return true;
                                     }
-                                    n1.send(new byte[1]);
+                                    n1.sendUnwrapped(new byte[1]);
                                     return false;
                                 });
             }

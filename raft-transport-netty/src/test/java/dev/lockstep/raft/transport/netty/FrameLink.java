@@ -5,7 +5,6 @@ import dev.lockstep.raft.transport.netty.codec.Frame;
 import dev.lockstep.raft.transport.netty.codec.FrameDecoder;
 import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
 import dev.lockstep.raft.transport.netty.format.MessageFormats;
-import dev.lockstep.raft.transport.netty.wire.Wire;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -16,10 +15,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/**
- * Carries connections to a host, frame by frame, and loses those that it is told to. It removes the
- * checksums from the handshake, so that the frames are not wrapped in blocks.
- */
+/** Carries connections to a host, frame by frame, and loses those that it is told to. */
 final class FrameLink implements AutoCloseable {
     private final ServerSocket server = RawPeer.listen();
     private final InetSocketAddress target;
@@ -54,10 +50,7 @@ final class FrameLink implements AutoCloseable {
             HalfOpenLink.run(
                     () -> {
                         try (near) {
-                            DataInputStream in = new DataInputStream(far.getInputStream());
-                            near.getOutputStream()
-                                    .write(framed(withoutChecksum(in.readNBytes(in.readInt()))));
-                            in.transferTo(near.getOutputStream());
+                            far.getInputStream().transferTo(near.getOutputStream());
                         }
                     });
         }
@@ -69,23 +62,18 @@ final class FrameLink implements AutoCloseable {
             DataOutputStream out = new DataOutputStream(far.getOutputStream());
             out.write(in.readNBytes(HandshakeFrames.magic().length));
             FrameDecoder decoder = new FrameDecoder(new MessageFormats());
-            NodeId from = null;
+            byte[] hello = in.readNBytes(in.readInt());
+            out.write(framed(hello));
+            NodeId from = ((Frame.Hello) decoder.decode(hello, null).get(0)).host().node();
+            DataInputStream frames = Blocks.unwrap(in);
+            Blocks blocks = new Blocks();
             while (true) {
-                byte[] body = in.readNBytes(in.readInt());
-                List<Frame> frame = decoder.decode(body, from);
-                if (frame.get(0) instanceof Frame.Hello hello) {
-                    from = hello.host().node();
-                    body = withoutChecksum(body);
-                }
-                if (watch.passes(from, frame)) {
-                    out.write(framed(body));
+                byte[] body = frames.readNBytes(frames.readInt());
+                if (watch.passes(from, decoder.decode(body, from))) {
+                    out.write(blocks.wrap(framed(body)));
                 }
             }
         }
-    }
-
-    private static byte[] withoutChecksum(byte[] body) throws IOException {
-        return Wire.Frame.parseFrom(body).toBuilder().clearChecksum().build().toByteArray();
     }
 
     private static byte[] framed(byte[] body) {

@@ -229,8 +229,8 @@ class HostileBytesTest extends LeakChecked {
                 try (RawPeer peer = RawPeer.dial(n3.address())) {
                     peer.send(
                             HandshakeFrames.magic(),
-                            HandshakeFrames.encode(
-                                    new Frame.Hello(1, 1, vanishing, n3.node, 1, 10, null)));
+                            RawPeer.frame(
+                                    new Frame.Hello(1, 1, vanishing, n3.node, 1, 10, null, "")));
                     assertThat(peer.read()).isInstanceOf(Frame.HelloAck.class);
                     assertThat(peer.closedByOther()).isTrue();
                 }

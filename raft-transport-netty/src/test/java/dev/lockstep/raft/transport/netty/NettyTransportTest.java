@@ -16,8 +16,6 @@ import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.Lane;
 import dev.lockstep.raft.spi.Peers;
-import dev.lockstep.raft.transport.netty.codec.Frame;
-import dev.lockstep.raft.transport.netty.platform.SocketBackend;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -361,7 +359,7 @@ class NettyTransportTest extends LeakChecked {
             }
             assertThat(n1.counters().sendsRefused()).isEqualTo(1);
             for (int i = 0; i < accepted; i++) {
-                assertThat(n2.readSkippingPings()).isInstanceOf(Frame.Data.class);
+                assertThat(n2.readEnvelope().message()).isEqualTo(big.message());
             }
             await().until(() -> n1.send("n2", big));
             n2.close();
@@ -385,16 +383,10 @@ class NettyTransportTest extends LeakChecked {
             Envelope heartbeat = new Envelope(7, big.from(), new Heartbeat(1, 0, 0));
             assertThat(n1.send("n2", heartbeat)).isTrue();
             int before = 0;
-            while (!((Frame.Data) n2.readSkippingPings())
-                    .envelope()
-                    .message()
-                    .equals(heartbeat.message())) {
+            while (!n2.readEnvelope().message().equals(heartbeat.message())) {
                 before++;
             }
-            // What the socket had already: two times 128 KiB, and what the system adds.
-            // NIO cannot limit the unsent data in the kernel, which takes a few megabytes.
-            int limit = SocketBackend.name().equals("epoll") ? 20 : queued / 2;
-            assertThat(before).as("of %d appends", queued).isLessThan(limit);
+            assertThat(before).as("of %d appends", queued).isZero();
             n2.close();
         }
     }

@@ -144,9 +144,7 @@ class TakeoverTest {
             net.name("n2", (InetSocketAddress) server.getLocalSocketAddress());
             RawPeer peer = RawPeer.accept(server);
             long challenge = ((Frame.Hello) peer.read()).challenge();
-            peer.send(
-                    HandshakeFrames.encode(
-                            new Frame.HelloAck(1, EARLIER, challenge, List.of(), true, true)));
+            peer.acknowledge(EARLIER, challenge, "");
             host.awaitEvent("connected n2");
             return peer;
         }

@@ -42,7 +42,7 @@ public final class ServerContext {
             ReplyMemory replies,
             ClientSettings settings) {
         this.settings = settings;
-        this.notificationOption = new NotificationOption(group, store, settings.notifications());
+        this.notificationOption = new NotificationOption(group, settings.notifications());
         this.requests = requests;
         this.replies = replies;
         this.group = group;

@@ -12,7 +12,7 @@ public sealed interface Operation permits MemoryLimit.Change, Transaction, Read,
     /** Applies the operation to a keyspace that has advanced to the command's timestamp. */
     Reply runOn(Keyspace space);
 
-    /** Returns the lowest application version that can apply this operation. */
+    /** Returns the version of the store that this operation enables when it is logged. */
     default int version() {
         return 1;
     }

@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -41,8 +40,7 @@ record Coverage(
         reports.forEach(
                 (node, report) -> {
                     report.replicas().forEach(each -> each.groups().forEach(unreported::remove));
-                    for (String group :
-                            Objects.requireNonNullElse(report.closed(), List.<String>of())) {
+                    for (String group : report.closed()) {
                         closed.computeIfAbsent(group, unused -> new ArrayList<>()).add(node);
                     }
                 });
@@ -50,7 +48,7 @@ record Coverage(
         // A removed node stays among the configured peers, but nobody expects it to run.
         Set<String> unasked = new TreeSet<>(failed);
         for (NodeReport report : reports.values()) {
-            unasked.removeAll(Objects.requireNonNullElse(report.removed(), Set.<String>of()));
+            unasked.removeAll(report.removed());
         }
         unasked.addAll(listed);
         unasked.removeAll(reports.keySet());

@@ -3,7 +3,6 @@ package dev.lockstep.raft.admin.cluster;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -22,7 +21,8 @@ final class HistoryConflicts {
         this.replicas = replicas;
         Map<String, Map<String, Set<String>>> all = new HashMap<>();
         for (Map.Entry<String, NodeReport> report : reports.entrySet()) {
-            Objects.requireNonNullElse(report.getValue().histories(), Map.<String, String>of())
+            report.getValue()
+                    .histories()
                     .forEach(
                             (group, history) ->
                                     all.computeIfAbsent(group, unused -> new TreeMap<>())

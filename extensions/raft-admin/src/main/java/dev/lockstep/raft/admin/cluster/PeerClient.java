@@ -153,7 +153,7 @@ public final class PeerClient implements AutoCloseable {
 
     private static InetAddress otherAddress(String host, InetAddress linked) throws IOException {
         boolean isAddress = NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host);
-        if (isAddress && !EndpointUrl.isWildcard(host)) { // hosts before 0.9 may advertise one
+        if (isAddress) {
             throw new IOException("an advertised IP address cannot be stale");
         }
         return linked;

@@ -256,7 +256,6 @@ public final class AdminApi implements AutoCloseable {
                         case ShardSets.PATH -> CompletableFuture.completedFuture(shards.sets());
                         case "/v1/locks" -> coordination.locks(query);
                         case "/v1/leases" -> coordination.leases(query);
-                        // Not a parameter of /v1/leases: older hosts would ignore it and list all.
                         case "/v1/leases/owned" -> coordination.ownedLeases(query);
                         case "/v1/latches" -> coordination.latches(query);
                         case "/v1/maps" -> coordination.maps(query);

@@ -40,11 +40,11 @@ export async function refreshFindings({ nodes, unavailableGroups, outage }) {
   if (asking || (states === askedFor && Date.now() - askedAt < POLL_MILLIS)) return;
   [asking, askedFor, askedAt] = [true, states, Date.now()];
   try {
-    /** @type {{findings: Finding[], causes?: {finding: Finding, consequences: Finding[]}[]}} */
+    /** @type {{findings: Finding[], causes: {finding: Finding, consequences: Finding[]}[]}} */
     const diagnosis = await get('doctor');
     /** @param {string} severity */
     const having = severity => diagnosis.findings.filter(each => each.severity === severity);
-    // Findings are folded only below the headline of an outage. Behind a balancer, a node before 0.10 may respond.
+    // Findings are folded only below the headline of an outage.
     const causes = outage ? diagnosis.causes : undefined;
     const alarms = causes?.map(({ finding, consequences }) => ({ ...finding, consequences }))
       ?? ['CRITICAL', 'WARNING'].flatMap(having);

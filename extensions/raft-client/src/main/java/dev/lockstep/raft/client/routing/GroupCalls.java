@@ -58,7 +58,6 @@ final class GroupCalls implements Router.Listener {
 
     private final Set<Call> waitingUrgent = new LinkedHashSet<>();
     private final UrgentRoute urgentRoute;
-    private long lastUrgentEpoch;
 
     private long lastOrder;
     private long inFlightBytes;
@@ -197,9 +196,7 @@ final class GroupCalls implements Router.Listener {
                                     + " heap. Split the payload, or raise that limit"));
         } else if (call.isTooLateToRetry(client.settings().timeout(), System::nanoTime)) {
             fail(call, Objects.requireNonNull(call.lastFailure));
-        } else if (call.request instanceof Request.Propose command && command.isUrgent()) {
-            send(call, Request.Propose.urgent(group, --lastUrgentEpoch, command.command()), target);
-        } else if (!call.isProposal()) {
+        } else if (!call.isProposal() || call.isUrgent()) {
             send(call, call.request, target);
         } else if (proposals.isOvertaken(call)) {
             fail(call, overtaken(Objects.requireNonNull(call.lastFailure)));

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class GroupHistory {
     /** The time from one change of history to the next. */
     private static final class Period {
-        /** Null until a host reports it, which hosts of earlier versions do not. */
+        /** Null until a host reports it. */
         volatile @Nullable UUID id;
     }
 

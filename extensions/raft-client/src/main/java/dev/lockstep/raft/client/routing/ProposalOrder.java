@@ -94,7 +94,7 @@ final class ProposalOrder {
         if (call.isPlainProposal()) {
             return call.order < Math.max(lastSucceeded, lastUnknown);
         }
-        // This can happen only with a leader of an earlier version.
+        // This can happen only if a custom transport drops the order of forwarded commands.
         return call.order < lastSucceeded && !call.mayHaveRun;
     }
 

@@ -45,7 +45,7 @@ record RemoteGroup(
     @Override
     public CompletableFuture<Payload> proposeUrgent(Payload command) {
         return client.call(
-                Request.Propose.urgent(id.name(), 0, Objects.requireNonNull(command, "command")),
+                Request.Propose.urgent(id.name(), Objects.requireNonNull(command, "command")),
                 pin,
                 RemoteGroup::answer,
                 response -> {},

@@ -27,7 +27,7 @@ final class Fields {
         out.writeLong(id.index()).writeLong(id.nonce());
     }
 
-    /** Writes a message's optional last field, which earlier versions do not read. */
+    /** Writes a message's optional last field. */
     static void writeTrailing(ByteBuf out, @Nullable UUID id) {
         if (id != null) {
             out.writeLong(id.getMostSignificantBits()).writeLong(id.getLeastSignificantBits());
@@ -36,6 +36,10 @@ final class Fields {
 
     static @Nullable UUID trailingUuid(ByteBuf in) {
         return in.isReadable() ? new UUID(in.readLong(), in.readLong()) : null;
+    }
+
+    static String trailingText(ByteBuf in) {
+        return in.isReadable() ? text(in) : "";
     }
 
     static Payload payload(ByteBuf in) {

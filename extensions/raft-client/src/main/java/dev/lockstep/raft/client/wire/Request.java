@@ -4,6 +4,7 @@ import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.SessionId;
+import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.ReadLevel;
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
@@ -24,7 +25,7 @@ public sealed interface Request extends Body {
 
     /**
      * A command. The leader keeps a client's commands in order by the last three fields, which
-     * {@code SessionRelay.propose} describes. They are 0 if the client is of an earlier version.
+     * {@code SessionRelay.propose} describes.
      */
     sealed interface Proposal extends ToGroup {
         /** Rises whenever the client starts again from its oldest unanswered command. */
@@ -48,7 +49,7 @@ public sealed interface Request extends Body {
     static Request read(ByteBuf in) {
         int type = in.readByte();
         return switch (type) {
-            case Hello.TYPE -> new Hello(in.readInt(), Fields.text(in));
+            case Hello.TYPE -> new Hello(in.readInt(), Fields.text(in), Fields.trailingText(in));
             case Ping.TYPE -> new Ping();
             case Cancel.TYPE -> new Cancel();
             case Describe.TYPE -> new Describe(Fields.text(in), Fields.trailingUuid(in));
@@ -88,13 +89,24 @@ public sealed interface Request extends Body {
         };
     }
 
-    /** The client's first message. An empty token means none. */
-    record Hello(int version, String token) implements Request {
+    /**
+     * The client's first message.
+     *
+     * @param token empty for none
+     * @param release the client's release of Lockstep; empty if it names none
+     */
+    record Hello(int version, String token, String release) implements Request {
         static final int TYPE = 1;
+
+        /** Creates the message of this release. */
+        public Hello(int version, String token) {
+            this(version, token, RaftHost.libraryVersion());
+        }
 
         @Override
         public void writeTo(ByteBuf out) {
             Fields.write(out.writeByte(TYPE).writeInt(version), token);
+            Fields.write(out, release);
         }
 
         @Override
@@ -157,13 +169,9 @@ public sealed interface Request extends Body {
             this(group, epoch, command, 0, 0, 0);
         }
 
-        /**
-         * Returns a command that has no order and passes the queues. Each attempt needs its own
-         * negative epoch, or a host of an earlier version would refuse all after the first that it
-         * refuses.
-         */
-        public static Propose urgent(String group, long epoch, Payload command) {
-            return new Propose(group, epoch, command, ForwardProposal.URGENT_STREAM, 0, 0);
+        /** Returns a command that has no order and passes the queues. */
+        public static Propose urgent(String group, Payload command) {
+            return new Propose(group, 0, command, ForwardProposal.URGENT_STREAM, 0, 0);
         }
 
         @Override

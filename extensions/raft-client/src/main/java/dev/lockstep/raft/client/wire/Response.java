@@ -39,9 +39,14 @@ public sealed interface Response extends Body {
         };
     }
 
-    /** The host's first message. */
+    /** The host's first message. The release is that of its Lockstep, or empty if it names none. */
     record Welcome(
-            int minVersion, int maxVersion, ClusterId cluster, NodeId node, int maxRequestBytes)
+            int minVersion,
+            int maxVersion,
+            ClusterId cluster,
+            NodeId node,
+            int maxRequestBytes,
+            String release)
             implements Response {
         static final int TYPE = 64;
         private static final int MAGIC = 0x4c4b4350; // "LKCP"
@@ -55,7 +60,8 @@ public sealed interface Response extends Body {
                     in.readInt(),
                     new ClusterId(Fields.text(in)),
                     NodeId.of(Fields.text(in)),
-                    in.readInt());
+                    in.readInt(),
+                    Fields.trailingText(in));
         }
 
         @Override
@@ -63,7 +69,7 @@ public sealed interface Response extends Body {
             out.writeByte(TYPE).writeInt(MAGIC).writeInt(minVersion).writeInt(maxVersion);
             Fields.write(out, cluster.value());
             Fields.write(out, node.value());
-            out.writeInt(maxRequestBytes);
+            Fields.write(out.writeInt(maxRequestBytes), release);
         }
     }
 
@@ -77,7 +83,7 @@ public sealed interface Response extends Body {
         }
     }
 
-    /** The state machine's response. The index is 0 for a session command. */
+    /** The state machine's response. */
     record Result(Stamped value) implements Response {
         static final int TYPE = 66;
 
@@ -120,7 +126,7 @@ public sealed interface Response extends Body {
         }
     }
 
-    /** A replica's state, its members' client addresses, and its history if it reports one. */
+    /** A replica's state, its members' client addresses, and its history if it has one. */
     record View(int state, long term, List<Address> members, @Nullable UUID history)
             implements Response {
         public static final int UNUSABLE = 0;

@@ -32,13 +32,14 @@ class LastKnownIpTest {
                     List.of(),
                     null,
                     true,
-                    new Request.Hello(1, ""),
+                    new Request.Hello(2, ""),
                     Duration.ofMinutes(1));
 
     private final NetworkLoop loop = new NetworkLoop("test", null);
     private final Dialer.Known known = new Dialer.Known();
     private Connection connection;
     private Socket host;
+    private int framesSent;
 
     @BeforeEach
     void dial() throws IOException {
@@ -63,11 +64,11 @@ class LastKnownIpTest {
     }
 
     private void respond(long id, Body body) throws IOException {
-        host.getOutputStream().write(Frames.frame(id, body));
+        host.getOutputStream().write(Frames.frame(id, body, framesSent++));
     }
 
     private void answerProbesForTenSeconds() throws Exception {
-        respond(0, new Response.Welcome(1, 1, SETTINGS.cluster(), NodeId.of("n1"), 1 << 20));
+        respond(0, new Response.Welcome(2, 2, SETTINGS.cluster(), NodeId.of("n1"), 1 << 20, ""));
         respond(0, new Response.Done());
         for (int i = 0; i < 10 && !isClosed(); i++) {
             CompletableFuture<Response> response = new CompletableFuture<>();

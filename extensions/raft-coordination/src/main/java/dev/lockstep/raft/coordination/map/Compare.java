@@ -1,10 +1,11 @@
 package dev.lockstep.raft.coordination.map;
 
 import dev.lockstep.raft.model.Payload;
+import java.util.Objects;
 
-/** A condition on one key in a {@link Transaction}, and the factory of all conditions. */
-public sealed interface Compare extends Condition {
-    /** Returns the key that is tested. */
+/** A condition of a {@link Transaction}. */
+public sealed interface Compare {
+    /** Returns the key that is tested, or the name of the lock. */
     String key();
 
     /** Requires that the key exists. */
@@ -36,12 +37,12 @@ public sealed interface Compare extends Condition {
      * Requires that the lock, write lock, leadership or semaphore permit with this name is still
      * held with this fencing token. A write lock that was downgraded no longer is.
      */
-    static Condition lockHeld(String name, long token) {
+    static Compare lockHeld(String name, long token) {
         return new Held(name, token, false);
     }
 
     /** Requires the same as {@link #lockHeld}, but also accepts a read lock. */
-    static Condition readLockHeld(String name, long token) {
+    static Compare readLockHeld(String name, long token) {
         return new Held(name, token, true);
     }
 
@@ -53,4 +54,23 @@ public sealed interface Compare extends Condition {
 
     /** The condition made by {@link Compare#value(String, Payload)}. */
     record Value(String key, Payload value) implements Compare {}
+
+    /**
+     * The condition made by {@link Compare#lockHeld} or {@link Compare#readLockHeld}.
+     *
+     * @param name the name of a lock, election or semaphore in the map's group
+     * @param token the acquisition's fencing token
+     * @param orReadLock whether a read lock satisfies the condition
+     */
+    record Held(String name, long token, boolean orReadLock) implements Compare {
+        /** Refuses a null name. */
+        public Held {
+            Objects.requireNonNull(name, "name");
+        }
+
+        @Override
+        public String key() {
+            return name;
+        }
+    }
 }

@@ -2,10 +2,11 @@ package dev.lockstep.raft.coordination.map;
 
 import dev.lockstep.raft.model.Payload;
 import java.time.Duration;
+import java.util.Objects;
 
-/** A change to one key in a {@link Transaction}, and the factory of all changes. */
-public sealed interface Write extends Mutation {
-    /** Returns the key that is changed. */
+/** A change in a {@link Transaction}. */
+public sealed interface Write {
+    /** Returns the key that is changed, or the prefix of the keys that are deleted. */
     String key();
 
     /** Sets a value, and detaches the key from any lease or TTL. */
@@ -28,7 +29,7 @@ public sealed interface Write extends Mutation {
      * refused if that is more than one revision can delete: 10,000 keys, or 1,000,000 characters of
      * keys, each counted with the map's name.
      */
-    static Mutation deletePrefix(String prefix) {
+    static Write deletePrefix(String prefix) {
         return new DeletePrefix(prefix, 0);
     }
 
@@ -44,11 +45,57 @@ public sealed interface Write extends Mutation {
          *
          * @param ttl from 1 ms to 3,650 days
          */
-        public Mutation withTtl(Duration ttl) {
+        public Write withTtl(Duration ttl) {
             return new ExpiringPut(this, ttl);
         }
     }
 
     /** Deletes a key. */
     record Delete(String key) implements Write {}
+
+    /**
+     * The change made by {@link Put#withTtl}.
+     *
+     * @param put the key, its value and its lease, if any
+     * @param ttl from 1 ms to 3,650 days; a fraction of a millisecond is rounded up
+     */
+    record ExpiringPut(Put put, Duration ttl) implements Write {
+        /** Checks and rounds the TTL. */
+        public ExpiringPut {
+            Objects.requireNonNull(put, "put");
+            if (ttl.compareTo(Duration.ofMillis(1)) < 0
+                    || ttl.compareTo(Duration.ofDays(3650)) > 0) {
+                throw new IllegalArgumentException(
+                        "a key's TTL must be between 1 ms and 3650 days, but is " + ttl);
+            }
+            ttl = Duration.ofMillis(ttl.plusNanos(999_999).toMillis());
+        }
+
+        @Override
+        public String key() {
+            return put.key();
+        }
+    }
+
+    /**
+     * The change made by {@link Write#deletePrefix}.
+     *
+     * @param prefix the start of the keys to delete
+     * @param limit 0 to delete all of them or be refused; otherwise the most keys to delete, from
+     *     the first in order
+     */
+    record DeletePrefix(String prefix, int limit) implements Write {
+        /** Refuses a negative limit. */
+        public DeletePrefix {
+            Objects.requireNonNull(prefix, "prefix");
+            if (limit < 0) {
+                throw new IllegalArgumentException("limit must not be negative, but is " + limit);
+            }
+        }
+
+        @Override
+        public String key() {
+            return prefix;
+        }
+    }
 }

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * Refuses the commands that would grow a pool beyond its limit. Thread-safe.
  *
  * <p>The replicated quota decides when a command is applied. It is set only while a pool is nearly
- * full, because older versions cannot apply it. Without one, each host compares the proposals that
- * it receives with its own replica, which is approximate and needs no agreement.
+ * full. Without one, each host compares the proposals that it receives with its own replica, which
+ * is approximate and needs no agreement.
  */
 public final class Quota {
     static final int ID = 6;

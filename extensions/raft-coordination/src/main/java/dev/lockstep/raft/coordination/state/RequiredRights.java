@@ -1,6 +1,6 @@
 package dev.lockstep.raft.coordination.state;
 
-import dev.lockstep.raft.coordination.map.Mutation;
+import dev.lockstep.raft.coordination.map.Compare;
 import dev.lockstep.raft.coordination.map.Transaction;
 import dev.lockstep.raft.coordination.map.Write;
 import dev.lockstep.raft.coordination.state.data.BucketFormat;
@@ -153,26 +153,21 @@ public final class RequiredRights {
         String map = commit.map();
         Transaction transaction = commit.transaction();
         List<Right> needed = new ArrayList<>();
-        transaction.conditions().forEach(each -> needed.add(Right.keys(false, map, each.key())));
-        transaction.locks().forEach(each -> needed.add(Right.names(false, each.name())));
-        List<Mutation> mutations = new ArrayList<>(transaction.mutations(true));
-        mutations.addAll(transaction.mutations(false));
-        for (Mutation mutation : mutations) {
-            needed.add(Right.keys(true, map, keyOrPrefix(mutation)));
-            if (MapFormat.leaseOf(mutation) != 0) {
+        for (Compare each : transaction.conditions()) {
+            needed.add(
+                    each instanceof Compare.Held lock
+                            ? Right.names(false, lock.name())
+                            : Right.keys(false, map, each.key()));
+        }
+        List<Write> writes = new ArrayList<>(transaction.onSuccess());
+        writes.addAll(transaction.onFailure());
+        for (Write write : writes) {
+            needed.add(Right.keys(true, map, write.key()));
+            if (MapFormat.leaseOf(write) != 0) {
                 needed.add(Right.OWN_LEASES);
             }
         }
         return needed;
-    }
-
-    private static String keyOrPrefix(Mutation mutation) {
-        if (mutation instanceof Mutation.ExpiringPut expiring) {
-            return expiring.put().key();
-        }
-        return mutation instanceof Mutation.DeletePrefix deletion
-                ? deletion.prefix()
-                : ((Write) mutation).key();
     }
 
     public static @Nullable List<Right> ofQuery(Payload query) {

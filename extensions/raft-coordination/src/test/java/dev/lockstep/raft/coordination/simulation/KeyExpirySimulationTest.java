@@ -3,7 +3,6 @@ package dev.lockstep.raft.coordination.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.coordination.DistributedMap;
-import dev.lockstep.raft.coordination.map.Mutation;
 import dev.lockstep.raft.coordination.map.Transaction;
 import dev.lockstep.raft.coordination.map.Write;
 import java.time.Duration;
@@ -66,10 +65,10 @@ class KeyExpirySimulationTest {
         Duration ttl = Duration.ofSeconds(20);
         for (int batch = 0; batch < 60; batch++) {
             String prefix = batch + "/";
-            Mutation[] puts =
+            Write[] puts =
                     IntStream.range(0, 100)
                             .mapToObj(i -> Write.put(prefix + i, "").withTtl(ttl))
-                            .toArray(Mutation[]::new);
+                            .toArray(Write[]::new);
             client.call(() -> map.commit(Transaction.of(puts)));
         }
         sim.nodes.forEach(SimulatedNode::kill);

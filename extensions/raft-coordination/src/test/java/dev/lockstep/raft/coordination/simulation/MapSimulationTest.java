@@ -6,11 +6,9 @@ import dev.lockstep.raft.coordination.DistributedMap;
 import dev.lockstep.raft.coordination.FencedReadWriteLock;
 import dev.lockstep.raft.coordination.Permit;
 import dev.lockstep.raft.coordination.map.Compare;
-import dev.lockstep.raft.coordination.map.Condition;
 import dev.lockstep.raft.coordination.map.KeyValue;
 import dev.lockstep.raft.coordination.map.Listing;
 import dev.lockstep.raft.coordination.map.MapChange;
-import dev.lockstep.raft.coordination.map.Mutation;
 import dev.lockstep.raft.coordination.map.Transaction;
 import dev.lockstep.raft.coordination.map.Write;
 import dev.lockstep.raft.model.RaftException;
@@ -114,7 +112,7 @@ class MapSimulationTest {
         return Transaction.of(
                 IntStream.range(0, 100)
                         .mapToObj(i -> Write.put(prefix + i, "v").withTtl(ttl))
-                        .toArray(Mutation[]::new));
+                        .toArray(Write[]::new));
     }
 
     @Test
@@ -126,10 +124,10 @@ class MapSimulationTest {
             client.call(
                     () -> {
                         lock.writeLock().lock();
-                        Condition writes = Compare.lockHeld("l", lock.writeLock().token());
+                        Compare writes = Compare.lockHeld("l", lock.writeLock().token());
                         assertThat(holds(client, writes)).isTrue();
                         lock.readLock().lock();
-                        Condition reads = Compare.readLockHeld("l", lock.readLock().token());
+                        Compare reads = Compare.readLockHeld("l", lock.readLock().token());
                         lock.writeLock().unlock();
                         assertThat(holds(client, writes)).isFalse();
                         assertThat(holds(client, reads)).isTrue();
@@ -140,7 +138,7 @@ class MapSimulationTest {
         }
     }
 
-    private static boolean holds(SimulatedClient client, Condition condition) {
+    private static boolean holds(SimulatedClient client, Compare condition) {
         return map(client).commit(Transaction.when(condition)).succeeded();
     }
 

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.lockstep.raft.coordination.CoordinationPolicy;
 import dev.lockstep.raft.coordination.inspect.LockKind;
 import dev.lockstep.raft.coordination.map.Compare;
-import dev.lockstep.raft.coordination.map.Condition;
-import dev.lockstep.raft.coordination.map.Mutation;
 import dev.lockstep.raft.coordination.map.Transaction;
 import dev.lockstep.raft.coordination.map.Write;
 import dev.lockstep.raft.coordination.state.data.BucketFormat;
@@ -188,7 +186,7 @@ class PolicyMatrixTest {
             Write.Put put = Write.put(target.name, VALUE);
             Write.Put leased = new Write.Put(target.name, VALUE, 7);
             Write first = Write.put("p/first", VALUE);
-            for (Mutation change :
+            for (Write change :
                     List.of(
                             put,
                             leased,
@@ -211,7 +209,7 @@ class PolicyMatrixTest {
                 }
             }
         }
-        assertThat(kinds).containsAll(records(Mutation.class));
+        assertThat(kinds).containsAll(records(Write.class));
     }
 
     @Test
@@ -220,7 +218,7 @@ class PolicyMatrixTest {
         plain(MapFormat.commit("m", Transaction.of()), Client::writesAnything);
         for (Target target : TARGETS) {
             String name = target.name;
-            for (Condition condition :
+            for (Compare condition :
                     List.of(
                             Compare.exists(name),
                             Compare.absent(name),
@@ -231,9 +229,9 @@ class PolicyMatrixTest {
                 kinds.add(condition.getClass());
                 Predicate<Client> sees =
                         client ->
-                                condition instanceof Compare
-                                        ? client.reads(target)
-                                        : client.observes(target);
+                                condition instanceof Compare.Held
+                                        ? client.observes(target)
+                                        : client.reads(target);
                 Transaction alone = Transaction.when(condition);
                 plain(MapFormat.commit(target.map, alone), sees.and(Client::writesAnything));
                 plain(
@@ -241,7 +239,7 @@ class PolicyMatrixTest {
                         sees.and(client -> target.map.equals("m") && client.has("writeKeys")));
             }
         }
-        assertThat(kinds).containsAll(records(Condition.class));
+        assertThat(kinds).containsAll(records(Compare.class));
     }
 
     @Test

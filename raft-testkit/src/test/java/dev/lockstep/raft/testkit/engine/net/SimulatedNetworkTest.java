@@ -145,7 +145,9 @@ class SimulatedNetworkTest {
         one.transport.send(
                 N2,
                 new Envelope(
-                        8, one.replica, new ForwardProposal(1, 1, EntryKind.COMMAND, command)));
+                        8,
+                        one.replica,
+                        new ForwardProposal(1, 1, EntryKind.COMMAND, command, 0, 0, 0)));
         for (int i = 1; i <= 16; i++) {
             one.send(N2, i);
             time.runFor(SECOND / 2);

@@ -3,6 +3,7 @@ package dev.lockstep.raft.transport.netty.connection;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.FileDescriptors;
 import dev.lockstep.raft.spi.Lane;
 import dev.lockstep.raft.transport.netty.codec.Frame;
@@ -173,6 +174,9 @@ final class InboundConnection extends PeerConnection {
             }
         }
         if (fault == null) {
+            fault = verifyRelease(ctx, hello.host(), hello.release());
+        }
+        if (fault == null) {
             fault = host.handshake.faultOf(hello, remote(ctx.channel()));
         }
         if (fault != null) {
@@ -205,7 +209,11 @@ final class InboundConnection extends PeerConnection {
         int version = Math.min(hello.maxVersion(), HandshakeValidator.MAX_VERSION);
         Frame.HelloAck ack =
                 new Frame.HelloAck(
-                        version, host.self, hello.challenge(), links.addresses(node), true, true);
+                        version,
+                        host.self,
+                        hello.challenge(),
+                        links.addresses(node),
+                        RaftHost.libraryVersion());
         write(ctx, checksummed(ctx, HandshakeFrames.encode(ack)));
         startBlocks(ctx);
         ctx.flush();

@@ -154,7 +154,7 @@ public final class SendWindow {
      * Records bulk data that no probe follows. A little counts as delivered with the data before
      * it.
      */
-    public void sentUnprobed(Lane lane, long bytes) {
+    private void sentUnprobed(Lane lane, long bytes) {
         logPosition += lane == Lane.LOG ? bytes : 0;
         if (isDelivered()) {
             log.deliveredUpTo(logPosition);

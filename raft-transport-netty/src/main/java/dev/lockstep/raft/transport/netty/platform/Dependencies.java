@@ -105,7 +105,8 @@ public final class Dependencies {
     private static void checkProtobuf(HostIdentity self) throws IOException {
         try {
             byte[] hello =
-                    HandshakeFrames.encode(new Frame.Hello(1, 1, self, self.node(), 1, 1, null));
+                    HandshakeFrames.encode(
+                            new Frame.Hello(1, 1, self, self.node(), 1, 1, null, ""));
             new FrameDecoder(new MessageFormats())
                     .decode(Arrays.copyOfRange(hello, Integer.BYTES, hello.length), null);
         } catch (LinkageError e) {

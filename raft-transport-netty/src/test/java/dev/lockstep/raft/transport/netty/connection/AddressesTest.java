@@ -129,7 +129,7 @@ class AddressesTest extends LeakChecked {
         try (RawPeer peer = RawPeer.dial(n1.address())) {
             peer.send(
                     HandshakeFrames.magic(),
-                    HandshakeFrames.encode(
+                    RawPeer.frame(
                             new Frame.Hello(
                                     1,
                                     1,
@@ -137,7 +137,8 @@ class AddressesTest extends LeakChecked {
                                     n1.node,
                                     1,
                                     2000,
-                                    PeerAddress.parse("n2=n3.test:1"))));
+                                    PeerAddress.parse("n2=n3.test:1"),
+                                    "")));
             assertThat(peer.read()).isInstanceOf(Frame.HelloAck.class);
             n1.awaitEvent("refused n2"); // by n3, which isn't n2
         }
@@ -152,7 +153,7 @@ class AddressesTest extends LeakChecked {
         TestHost n2 = net.startKnowing("n2", "n1");
         assertTalk(n1, n2);
         byte[] hello = // with the place of n2
-                HandshakeFrames.encode(
+                RawPeer.frame(
                         new Frame.Hello(
                                 1,
                                 1,
@@ -160,7 +161,8 @@ class AddressesTest extends LeakChecked {
                                 n1.node,
                                 1,
                                 2000,
-                                PeerAddress.parse("n2=n2.test:1")));
+                                PeerAddress.parse("n2=n2.test:1"),
+                                ""));
         byte[] asAnother =
                 new String(hello, ISO_8859_1).replaceFirst("n2", "n9").getBytes(ISO_8859_1);
         try (RawPeer peer = RawPeer.dial(n1.address())) {
@@ -250,8 +252,8 @@ class AddressesTest extends LeakChecked {
             try (RawPeer peer = RawPeer.dial(n1.address())) {
                 peer.send(
                         HandshakeFrames.magic(),
-                        HandshakeFrames.encode(
-                                new Frame.Hello(1, 1, stranger, n1.node, 1, 2000, nowhere)));
+                        RawPeer.frame(
+                                new Frame.Hello(1, 1, stranger, n1.node, 1, 2000, nowhere, "")));
                 assertThat(peer.read()).isInstanceOf(Frame.HelloAck.class);
             }
         }

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.Peers;
+import dev.lockstep.raft.transport.netty.Blocks;
 import dev.lockstep.raft.transport.netty.LeakChecked;
 import dev.lockstep.raft.transport.netty.NettyOptions;
 import dev.lockstep.raft.transport.netty.NettyTransport;
+import dev.lockstep.raft.transport.netty.RawPeer;
 import dev.lockstep.raft.transport.netty.Samples;
 import dev.lockstep.raft.transport.netty.TestHost;
 import dev.lockstep.raft.transport.netty.TestNet;
@@ -20,6 +22,7 @@ import io.netty.channel.DefaultChannelId;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -44,6 +47,7 @@ class InboundConnectionTest extends LeakChecked {
                     null,
                     Runnable::run,
                     new TransportCounters());
+    private final Blocks blocks = new Blocks();
     private final PeerLinks links =
             new PeerLinks(
                     host, Peers.at(List.of()), new Bootstrap(), Runnable::run, NameLookup.SYSTEM);
@@ -55,8 +59,7 @@ class InboundConnectionTest extends LeakChecked {
         accepted.writeInbound(
                 Unpooled.wrappedBuffer(
                         HandshakeFrames.magic(),
-                        HandshakeFrames.encode(
-                                new Frame.Hello(1, 1, n2, n1.node(), 42, day, null))));
+                        RawPeer.frame(new Frame.Hello(1, 1, n2, n1.node(), 42, day, null, ""))));
         clock.advanceTimeBy(options.handshakeTimeout().toNanos(), TimeUnit.NANOSECONDS);
         assertThat(clock.runScheduledPendingTasks()).as("nanos to its next look").isPositive();
         accepted.finishAndReleaseAll();
@@ -69,8 +72,7 @@ class InboundConnectionTest extends LeakChecked {
         accepted.writeInbound(
                 Unpooled.wrappedBuffer(
                         HandshakeFrames.magic(),
-                        HandshakeFrames.encode(
-                                new Frame.Hello(1, 1, n2, n1.node(), 42, 1000, null))));
+                        RawPeer.frame(new Frame.Hello(1, 1, n2, n1.node(), 42, 1000, null, ""))));
         accepted.freezeTime();
         return accepted;
     }
@@ -78,7 +80,9 @@ class InboundConnectionTest extends LeakChecked {
     @Test
     void partialFrameIsChargedUntilItsConnectionCloses() {
         EmbeddedChannel accepted = established();
-        accepted.writeInbound(Unpooled.copyInt(1 << 20, 0));
+        accepted.writeInbound(
+                Unpooled.wrappedBuffer(
+                        blocks.wrap(ByteBuffer.allocate(8).putInt(1 << 20).array())));
         assertThat(host.memory.usedBytes()).isEqualTo(1 << 20);
         accepted.finishAndReleaseAll();
         assertThat(host.memory.usedBytes()).isZero();
@@ -100,8 +104,9 @@ class InboundConnectionTest extends LeakChecked {
         clock.finishAndReleaseAll();
     }
 
-    private static int millisPausedByARead(EmbeddedChannel accepted) {
-        accepted.writeInbound(Unpooled.wrappedBuffer(HandshakeFrames.encode(Frame.Signal.PING)));
+    private int millisPausedByARead(EmbeddedChannel accepted) {
+        accepted.writeInbound(
+                Unpooled.wrappedBuffer(blocks.wrap(HandshakeFrames.encode(Frame.Signal.PING))));
         int millis = 0;
         for (; !accepted.config().isAutoRead() && millis < 1000; millis++) {
             accepted.advanceTimeBy(1, TimeUnit.MILLISECONDS);

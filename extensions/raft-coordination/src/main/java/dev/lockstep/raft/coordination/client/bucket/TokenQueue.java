@@ -21,13 +21,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Serves one client's waiters on a bucket in order of arrival. Confined to the loop.
  *
- * <p>A waiter asks for its tokens only when they should be there, which costs one command that all
- * versions can apply. That fails if other clients keep taking the tokens first. The waiters then
- * reserve them instead, which orders them with those of other clients, again with one command each.
- * If the group refuses reservations, as during an upgrade, the waiters go on asking.
+ * <p>A waiter asks for its tokens only when they should be there, which costs one command. That
+ * fails if other clients keep taking the tokens first. The waiters then reserve them instead, which
+ * orders them with those of other clients, again with one command each. If the group refuses
+ * reservations, as when its quota is full, the waiters go on asking.
  */
 final class TokenQueue {
-    /** Reservations prevent a downgrade, so an occasional lost race does not start them. */
+    /** Reservations take space in the group, so an occasional lost race does not start them. */
     private static final int LOST_RACES_BEFORE_RESERVING = 3;
 
     private static final long REFUSAL_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);

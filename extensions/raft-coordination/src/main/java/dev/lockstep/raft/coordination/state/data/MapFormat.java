@@ -1,11 +1,9 @@
 package dev.lockstep.raft.coordination.state.data;
 
 import dev.lockstep.raft.coordination.map.Compare;
-import dev.lockstep.raft.coordination.map.Condition;
 import dev.lockstep.raft.coordination.map.KeyValue;
 import dev.lockstep.raft.coordination.map.Listing;
 import dev.lockstep.raft.coordination.map.MapChange;
-import dev.lockstep.raft.coordination.map.Mutation;
 import dev.lockstep.raft.coordination.map.Transaction;
 import dev.lockstep.raft.coordination.map.Write;
 import dev.lockstep.raft.coordination.state.structure.Wire;
@@ -108,60 +106,85 @@ public final class MapFormat {
         return Wire.request(ID, EXPIRE, out -> {});
     }
 
-    /** Uses the extended command only if necessary, because older versions cannot apply it. */
+    /** Uses the extended command only if the transaction has an item that the plain one lacks. */
     public static Payload commit(String map, Transaction transaction) {
-        boolean extended =
-                !transaction.locks().isEmpty()
-                        || !transaction.alsoOnSuccess().isEmpty()
-                        || !transaction.alsoOnFailure().isEmpty();
+        checkTotals(transaction);
+        List<Compare> conditions = transaction.conditions();
+        List<Compare.Held> locks = locksOf(transaction);
+        List<Write> alsoOnSuccess = select(transaction.onSuccess(), true);
+        List<Write> alsoOnFailure = select(transaction.onFailure(), true);
+        boolean extended = !locks.isEmpty() || !alsoOnSuccess.isEmpty() || !alsoOnFailure.isEmpty();
         return Wire.request(
                 ID,
                 extended ? EXTENDED_COMMIT : COMMIT,
                 out -> {
                     out.writeUTF(map);
-                    out.writeByte(checkCount(transaction.conditions().size()));
-                    for (Compare condition : transaction.conditions()) {
-                        writeCondition(out, condition);
+                    out.writeByte(conditions.size() - locks.size());
+                    for (Compare condition : conditions) {
+                        if (!(condition instanceof Compare.Held)) {
+                            writeCondition(out, condition);
+                        }
                     }
-                    writeBranch(out, transaction.onSuccess());
-                    writeBranch(out, transaction.onFailure());
+                    writeBranch(out, select(transaction.onSuccess(), false));
+                    writeBranch(out, select(transaction.onFailure(), false));
                     if (extended) {
-                        writeExtension(out, checkTotals(transaction));
+                        writeLocks(out, locks);
+                        writeExtendedWrites(out, alsoOnSuccess);
+                        writeExtendedWrites(out, alsoOnFailure);
                     }
                 });
     }
 
+    private static List<Compare.Held> locksOf(Transaction transaction) {
+        List<Compare.Held> locks = new ArrayList<>(0);
+        for (Compare condition : transaction.conditions()) {
+            if (condition instanceof Compare.Held lock) {
+                locks.add(lock);
+            }
+        }
+        return locks;
+    }
+
+    /** Returns the writes that only the extended command can hold, or the others. */
+    private static List<Write> select(List<Write> branch, boolean extended) {
+        List<Write> selected = new ArrayList<>(0);
+        for (Write write : branch) {
+            if (extended != (write instanceof Write.Put || write instanceof Write.Delete)) {
+                selected.add(write);
+            }
+        }
+        return selected;
+    }
+
     private static Transaction checkTotals(Transaction transaction) {
-        checkCount(transaction.conditions().size() + transaction.locks().size());
-        checkCount(transaction.onSuccess().size() + transaction.alsoOnSuccess().size());
-        checkCount(transaction.onFailure().size() + transaction.alsoOnFailure().size());
+        checkCount(transaction.conditions().size());
+        checkCount(transaction.onSuccess().size());
+        checkCount(transaction.onFailure().size());
         return transaction;
     }
 
-    private static void writeExtension(DataOutputStream out, Transaction transaction)
+    private static void writeLocks(DataOutputStream out, List<Compare.Held> locks)
             throws IOException {
-        out.writeByte(transaction.locks().size());
-        for (Condition.Held lock : transaction.locks()) {
+        out.writeByte(locks.size());
+        for (Compare.Held lock : locks) {
             out.writeUTF(Wire.checkName(lock.name()));
             out.writeLong(lock.token());
             out.writeBoolean(lock.orReadLock());
         }
-        writeMutations(out, transaction.alsoOnSuccess());
-        writeMutations(out, transaction.alsoOnFailure());
     }
 
-    private static void writeMutations(DataOutputStream out, List<Mutation> mutations)
+    private static void writeExtendedWrites(DataOutputStream out, List<Write> writes)
             throws IOException {
-        out.writeByte(mutations.size());
-        for (Mutation mutation : mutations) {
-            if (mutation instanceof Mutation.ExpiringPut expiring) {
+        out.writeByte(writes.size());
+        for (Write write : writes) {
+            if (write instanceof Write.ExpiringPut expiring) {
                 out.writeUTF(checkKey(expiring.put().key()));
                 out.writeByte(EXPIRING_PUT);
                 writeValue(out, expiring.put().value());
                 out.writeLong(expiring.put().lease());
                 out.writeLong(expiring.ttl().toMillis());
             } else {
-                Mutation.DeletePrefix deletion = (Mutation.DeletePrefix) mutation;
+                Write.DeletePrefix deletion = (Write.DeletePrefix) write;
                 out.writeUTF(checkPrefix(deletion.prefix()));
                 out.writeByte(DELETE_PREFIX);
                 out.writeInt(deletion.limit());
@@ -183,7 +206,7 @@ public final class MapFormat {
     }
 
     private static void writeBranch(DataOutputStream out, List<Write> writes) throws IOException {
-        out.writeByte(checkCount(writes.size()));
+        out.writeByte(writes.size());
         for (Write write : writes) {
             out.writeUTF(checkKey(write.key()));
             out.writeBoolean(write instanceof Write.Put);
@@ -201,19 +224,18 @@ public final class MapFormat {
         }
         Transaction transaction =
                 Wire.decode(command.from(1), in -> readCommit(in.readByte(), in)).transaction();
-        return Stream.<Mutation>concat(
-                        transaction.mutations(true).stream(), transaction.mutations(false).stream())
+        return Stream.concat(transaction.onSuccess().stream(), transaction.onFailure().stream())
                 .map(MapFormat::leaseOf)
                 .filter(lease -> lease != 0)
                 .toList();
     }
 
     /** Returns the lease to which a change binds its key, or 0. */
-    public static long leaseOf(Mutation mutation) {
-        if (mutation instanceof Mutation.ExpiringPut expiring) {
+    public static long leaseOf(Write write) {
+        if (write instanceof Write.ExpiringPut expiring) {
             return expiring.put().lease();
         }
-        return mutation instanceof Write.Put put ? put.lease() : 0;
+        return write instanceof Write.Put put ? put.lease() : 0;
     }
 
     /** Reads the fields of either kind of commit. */
@@ -228,36 +250,34 @@ public final class MapFormat {
 
     private static Transaction readExtension(Transaction plain, DataInputStream in)
             throws IOException {
-        List<Condition.Held> locks = new ArrayList<>();
+        List<Compare> conditions = new ArrayList<>(plain.conditions());
         for (int left = in.readUnsignedByte(); left > 0; left--) {
-            locks.add(
-                    new Condition.Held(
+            conditions.add(
+                    new Compare.Held(
                             Wire.checkName(in.readUTF()), in.readLong(), in.readBoolean()));
         }
         return checkTotals(
                 new Transaction(
-                        plain.conditions(),
-                        plain.onSuccess(),
-                        plain.onFailure(),
-                        locks,
-                        readMutations(in),
-                        readMutations(in)));
+                        conditions,
+                        plusExtendedWrites(plain.onSuccess(), in),
+                        plusExtendedWrites(plain.onFailure(), in)));
     }
 
-    private static List<Mutation> readMutations(DataInputStream in) throws IOException {
-        List<Mutation> mutations = new ArrayList<>();
+    private static List<Write> plusExtendedWrites(List<Write> plain, DataInputStream in)
+            throws IOException {
+        List<Write> writes = new ArrayList<>(plain);
         for (int left = in.readUnsignedByte(); left > 0; left--) {
             String key = checkPrefix(in.readUTF());
-            mutations.add(
+            writes.add(
                     switch (in.readByte()) {
                         case EXPIRING_PUT ->
                                 new Write.Put(checkKey(key), readValue(in), in.readLong())
                                         .withTtl(Duration.ofMillis(in.readLong()));
-                        case DELETE_PREFIX -> new Mutation.DeletePrefix(key, in.readInt());
+                        case DELETE_PREFIX -> new Write.DeletePrefix(key, in.readInt());
                         default -> throw new IllegalArgumentException("unknown kind of write");
                     });
         }
-        return mutations;
+        return writes;
     }
 
     private static Transaction readTransaction(DataInputStream in) throws IOException {

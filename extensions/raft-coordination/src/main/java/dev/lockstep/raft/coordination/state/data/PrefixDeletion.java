@@ -1,7 +1,6 @@
 package dev.lockstep.raft.coordination.state.data;
 
 import dev.lockstep.raft.coordination.map.KeyValue;
-import dev.lockstep.raft.coordination.map.Mutation;
 import dev.lockstep.raft.coordination.map.Write;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -29,10 +28,9 @@ record PrefixDeletion(List<KeyValue> entries, boolean isTooLarge) {
 
     private static final PrefixDeletion NONE = new PrefixDeletion(List.of(), false);
 
-    static PrefixDeletion of(
-            String map, NavigableMap<String, KeyValue> keys, List<? extends Mutation> branch) {
-        for (Mutation mutation : branch) {
-            if (mutation instanceof Mutation.DeletePrefix) {
+    static PrefixDeletion of(String map, NavigableMap<String, KeyValue> keys, List<Write> branch) {
+        for (Write write : branch) {
+            if (write instanceof Write.DeletePrefix) {
                 return select(map, keys, branch);
             }
         }
@@ -40,23 +38,21 @@ record PrefixDeletion(List<KeyValue> entries, boolean isTooLarge) {
     }
 
     private static PrefixDeletion select(
-            String map, NavigableMap<String, KeyValue> keys, List<? extends Mutation> branch) {
+            String map, NavigableMap<String, KeyValue> keys, List<Write> branch) {
         Set<String> taken = new HashSet<>();
-        List<Mutation.DeletePrefix> deletions = new ArrayList<>();
-        for (Mutation mutation : branch) {
-            if (mutation instanceof Mutation.DeletePrefix deletion) {
+        List<Write.DeletePrefix> deletions = new ArrayList<>();
+        for (Write write : branch) {
+            if (write instanceof Write.DeletePrefix deletion) {
                 deletions.add(deletion);
-            } else if (mutation instanceof Mutation.ExpiringPut expiring) {
-                taken.add(expiring.put().key());
             } else {
-                taken.add(((Write) mutation).key());
+                taken.add(write.key());
             }
         }
         // Whole prefixes come first, so that a partial deletion cannot use up their allowance.
-        deletions.sort(Comparator.comparingInt(Mutation.DeletePrefix::limit));
+        deletions.sort(Comparator.comparingInt(Write.DeletePrefix::limit));
         List<KeyValue> entries = new ArrayList<>();
         int characters = 0;
-        for (Mutation.DeletePrefix deletion : deletions) {
+        for (Write.DeletePrefix deletion : deletions) {
             int left = deletion.limit() == 0 ? Integer.MAX_VALUE : deletion.limit();
             Collection<KeyValue> tail = keys.tailMap(deletion.prefix(), true).values();
             for (KeyValue entry : tail) {

@@ -11,9 +11,7 @@ import org.jspecify.annotations.Nullable;
  * that they hold the same lock.
  *
  * <p>The notice is a ticket under the holder's lease, with a reserved queue and sequence number. It
- * waits behind a blocker, whose release publishes it as a grant. Every version applies these
- * commands, so a revocation needs no feature level and does not prevent a rollback. Clients before
- * 0.5 ignore the grant.
+ * waits behind a blocker, whose release publishes it as a grant.
  *
  * @param sequence the number of the acquisition to give up
  */

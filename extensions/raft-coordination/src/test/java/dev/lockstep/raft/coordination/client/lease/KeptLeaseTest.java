@@ -33,11 +33,10 @@ class KeptLeaseTest {
                             new Class<?>[] {GroupClient.class},
                             (proxy, method, arguments) -> Optional.empty());
     private final KeptLease lease =
-            new KeptLease(
-                    1, LeaseChannel.open(withoutHistory).join(), Duration.ofNanos(1000), clock, 0);
+            new KeptLease(1, LeaseChannel.open(withoutHistory), Duration.ofNanos(1000), clock, 0);
 
     private KeptLease sentNow() {
-        var channel = LeaseChannel.open(withoutHistory).join();
+        var channel = LeaseChannel.open(withoutHistory);
         return new KeptLease(1, channel, Duration.ofSeconds(10), clock, nowNanos);
     }
 
