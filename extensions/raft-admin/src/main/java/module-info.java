@@ -23,12 +23,16 @@ module dev.lockstep.raft.admin {
     exports dev.lockstep.raft.admin.api;
     exports dev.lockstep.raft.admin.cluster to
             dev.lockstep.raft.cli;
+    exports dev.lockstep.raft.admin.coordination to
+            dev.lockstep.raft.cli;
     exports dev.lockstep.raft.admin.doctor to
             dev.lockstep.raft.cli;
 
     opens dev.lockstep.raft.admin.api to
             com.google.gson;
     opens dev.lockstep.raft.admin.cluster to
+            com.google.gson;
+    opens dev.lockstep.raft.admin.coordination to
             com.google.gson;
     opens dev.lockstep.raft.admin.doctor to
             com.google.gson;

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.cli.coordination;
 
 import dev.lockstep.raft.admin.api.AtomicLongPage;
-import dev.lockstep.raft.admin.api.AtomicLongPageRequest;
+import dev.lockstep.raft.admin.coordination.AtomicLongPageRequest;
 import dev.lockstep.raft.cli.console.Output;
 import dev.lockstep.raft.cli.remote.Connection;
 import java.io.IOException;

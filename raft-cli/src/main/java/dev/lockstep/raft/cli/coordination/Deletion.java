@@ -1,7 +1,7 @@
 package dev.lockstep.raft.cli.coordination;
 
-import dev.lockstep.raft.admin.api.DeleteRequest;
 import dev.lockstep.raft.admin.api.DeleteResult;
+import dev.lockstep.raft.admin.coordination.DeleteRequest;
 import dev.lockstep.raft.cli.console.CommandException;
 import dev.lockstep.raft.cli.console.Exit;
 import dev.lockstep.raft.cli.console.Output;

@@ -1,8 +1,8 @@
 package dev.lockstep.raft.cli.coordination;
 
 import dev.lockstep.raft.admin.api.LeasePage;
-import dev.lockstep.raft.admin.api.RevokeRequest;
 import dev.lockstep.raft.admin.api.RevokeResult;
+import dev.lockstep.raft.admin.coordination.RevokeRequest;
 import dev.lockstep.raft.cli.console.CommandException;
 import dev.lockstep.raft.cli.console.Exit;
 import dev.lockstep.raft.cli.console.Output;

@@ -1,15 +1,15 @@
 package dev.lockstep.raft.cli.coordination;
 
-import dev.lockstep.raft.admin.api.DeleteKeysRequest;
 import dev.lockstep.raft.admin.api.KeyPage;
-import dev.lockstep.raft.admin.api.KeyPageRequest;
-import dev.lockstep.raft.admin.api.KeyRequest;
 import dev.lockstep.raft.admin.api.MapChanges;
 import dev.lockstep.raft.admin.api.MapEntry;
 import dev.lockstep.raft.admin.api.MapPage;
-import dev.lockstep.raft.admin.api.PutKeyRequest;
 import dev.lockstep.raft.admin.api.PutKeyResult;
-import dev.lockstep.raft.admin.api.WatchRequest;
+import dev.lockstep.raft.admin.coordination.DeleteKeysRequest;
+import dev.lockstep.raft.admin.coordination.KeyPageRequest;
+import dev.lockstep.raft.admin.coordination.KeyRequest;
+import dev.lockstep.raft.admin.coordination.PutKeyRequest;
+import dev.lockstep.raft.admin.coordination.WatchRequest;
 import dev.lockstep.raft.cli.console.CommandException;
 import dev.lockstep.raft.cli.console.Exit;
 import dev.lockstep.raft.cli.console.Output;

@@ -4,8 +4,8 @@ import static dev.lockstep.raft.model.HostFinding.notChecked;
 import static dev.lockstep.raft.model.HostFinding.ok;
 import static dev.lockstep.raft.model.HostFinding.warning;
 
-import dev.lockstep.raft.admin.api.OptionDifference;
 import dev.lockstep.raft.admin.api.OptionsInfo;
+import dev.lockstep.raft.admin.cluster.OptionDifference;
 import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.runtime.capability.Releases;
 import java.util.ArrayList;

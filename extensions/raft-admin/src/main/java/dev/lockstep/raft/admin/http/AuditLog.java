@@ -2,7 +2,7 @@ package dev.lockstep.raft.admin.http;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import dev.lockstep.raft.admin.api.PutKeyRequest;
+import dev.lockstep.raft.admin.coordination.PutKeyRequest;
 import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.transport.netty.platform.LogThrottle;
 import java.util.HashMap;

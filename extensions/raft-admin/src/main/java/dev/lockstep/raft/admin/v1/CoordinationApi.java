@@ -1,15 +1,15 @@
 package dev.lockstep.raft.admin.v1;
 
-import dev.lockstep.raft.admin.api.AtomicLongPageRequest;
-import dev.lockstep.raft.admin.api.CoordinationGroups;
-import dev.lockstep.raft.admin.api.DeleteKeysRequest;
-import dev.lockstep.raft.admin.api.DeleteRequest;
-import dev.lockstep.raft.admin.api.KeyPageRequest;
-import dev.lockstep.raft.admin.api.KeyRequest;
-import dev.lockstep.raft.admin.api.PutKeyRequest;
-import dev.lockstep.raft.admin.api.RevokeLockRequest;
-import dev.lockstep.raft.admin.api.RevokeRequest;
-import dev.lockstep.raft.admin.api.WatchRequest;
+import dev.lockstep.raft.admin.coordination.AtomicLongPageRequest;
+import dev.lockstep.raft.admin.coordination.CoordinationGroups;
+import dev.lockstep.raft.admin.coordination.DeleteKeysRequest;
+import dev.lockstep.raft.admin.coordination.DeleteRequest;
+import dev.lockstep.raft.admin.coordination.KeyPageRequest;
+import dev.lockstep.raft.admin.coordination.KeyRequest;
+import dev.lockstep.raft.admin.coordination.PutKeyRequest;
+import dev.lockstep.raft.admin.coordination.RevokeLockRequest;
+import dev.lockstep.raft.admin.coordination.RevokeRequest;
+import dev.lockstep.raft.admin.coordination.WatchRequest;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.transport.netty.platform.NetworkThreads;

@@ -1,17 +1,17 @@
 package dev.lockstep.raft.admin.v1;
 
 import dev.lockstep.raft.admin.api.AtomicLongPage;
-import dev.lockstep.raft.admin.api.AtomicLongPageRequest;
-import dev.lockstep.raft.admin.api.DeleteRequest;
 import dev.lockstep.raft.admin.api.DeleteResult;
 import dev.lockstep.raft.admin.api.LatchPage;
 import dev.lockstep.raft.admin.api.LeasePage;
 import dev.lockstep.raft.admin.api.LockPage;
 import dev.lockstep.raft.admin.api.MapPage;
-import dev.lockstep.raft.admin.api.RevokeLockRequest;
 import dev.lockstep.raft.admin.api.RevokeLockResult;
-import dev.lockstep.raft.admin.api.RevokeRequest;
 import dev.lockstep.raft.admin.api.RevokeResult;
+import dev.lockstep.raft.admin.coordination.AtomicLongPageRequest;
+import dev.lockstep.raft.admin.coordination.DeleteRequest;
+import dev.lockstep.raft.admin.coordination.RevokeLockRequest;
+import dev.lockstep.raft.admin.coordination.RevokeRequest;
 import dev.lockstep.raft.coordination.Inspector;
 import dev.lockstep.raft.coordination.inspect.AtomicLongInfo;
 import dev.lockstep.raft.coordination.inspect.LatchInfo;

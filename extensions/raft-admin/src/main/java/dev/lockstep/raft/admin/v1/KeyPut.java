@@ -1,7 +1,7 @@
 package dev.lockstep.raft.admin.v1;
 
-import dev.lockstep.raft.admin.api.PutKeyRequest;
 import dev.lockstep.raft.admin.api.PutKeyResult;
+import dev.lockstep.raft.admin.coordination.PutKeyRequest;
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.DistributedMap;
 import dev.lockstep.raft.coordination.map.Compare;

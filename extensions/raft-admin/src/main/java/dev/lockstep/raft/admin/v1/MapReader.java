@@ -1,11 +1,11 @@
 package dev.lockstep.raft.admin.v1;
 
 import dev.lockstep.raft.admin.api.KeyPage;
-import dev.lockstep.raft.admin.api.KeyPageRequest;
-import dev.lockstep.raft.admin.api.KeyRequest;
 import dev.lockstep.raft.admin.api.MapChanges;
 import dev.lockstep.raft.admin.api.MapEntry;
-import dev.lockstep.raft.admin.api.WatchRequest;
+import dev.lockstep.raft.admin.coordination.KeyPageRequest;
+import dev.lockstep.raft.admin.coordination.KeyRequest;
+import dev.lockstep.raft.admin.coordination.WatchRequest;
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.DistributedMap;
 import dev.lockstep.raft.coordination.map.KeyValue;

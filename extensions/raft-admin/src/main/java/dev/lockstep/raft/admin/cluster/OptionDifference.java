@@ -1,5 +1,6 @@
-package dev.lockstep.raft.admin.api;
+package dev.lockstep.raft.admin.cluster;
 
+import dev.lockstep.raft.admin.api.OptionsInfo;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

@@ -1,4 +1,4 @@
-package dev.lockstep.raft.admin.api;
+package dev.lockstep.raft.admin.coordination;
 
 import org.jspecify.annotations.Nullable;
 
