@@ -20,13 +20,21 @@ module dev.lockstep.raft.core {
             dev.lockstep.raft.admin,
             dev.lockstep.raft.client,
             dev.lockstep.raft.coordination,
+            dev.lockstep.raft.metrics.micrometer,
             dev.lockstep.raft.rocksdb,
             dev.lockstep.raft.shards,
-            dev.lockstep.raft.storage;
+            dev.lockstep.raft.storage,
+            dev.lockstep.raft.testkit;
     exports dev.lockstep.raft.core to
             dev.lockstep.raft.testkit;
     exports dev.lockstep.raft.core.event to
             dev.lockstep.raft.testkit;
+    exports dev.lockstep.raft.node.direct to
+            dev.lockstep.raft.client,
+            dev.lockstep.raft.coordination,
+            dev.lockstep.raft.metrics.micrometer;
+    exports dev.lockstep.raft.quorum to
+            dev.lockstep.raft.admin;
     exports dev.lockstep.raft.runtime.apply to
             dev.lockstep.raft.storage.tools,
             dev.lockstep.raft.testkit;
@@ -39,6 +47,11 @@ module dev.lockstep.raft.core {
     exports dev.lockstep.raft.runtime.files to
             dev.lockstep.raft.storage,
             dev.lockstep.raft.storage.tools;
+    exports dev.lockstep.raft.runtime.group to
+            dev.lockstep.raft.client;
+    exports dev.lockstep.raft.runtime.hash to
+            dev.lockstep.raft.jackson,
+            dev.lockstep.raft.transport.netty;
     exports dev.lockstep.raft.runtime.health to
             dev.lockstep.raft.admin;
     exports dev.lockstep.raft.runtime.logging to
@@ -59,6 +72,8 @@ module dev.lockstep.raft.core {
             dev.lockstep.raft.rocksdb,
             dev.lockstep.raft.storage.tools,
             dev.lockstep.raft.testkit;
+    exports dev.lockstep.raft.runtime.result to
+            dev.lockstep.raft.client;
     exports dev.lockstep.raft.runtime.session to
             dev.lockstep.raft.client,
             dev.lockstep.raft.shards;

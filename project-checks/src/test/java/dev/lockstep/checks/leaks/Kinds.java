@@ -34,6 +34,7 @@ import dev.lockstep.raft.node.Subscription;
 import dev.lockstep.raft.rocksdb.ReadView;
 import dev.lockstep.raft.rocksdb.RocksStateMachine;
 import dev.lockstep.raft.rocksdb.Transaction;
+import dev.lockstep.raft.runtime.result.ResultAccount;
 import dev.lockstep.raft.shards.ShardClient;
 import dev.lockstep.raft.shards.ShardSession;
 import dev.lockstep.raft.spi.CheckpointStateMachine;
@@ -44,7 +45,6 @@ import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ReadLevel;
-import dev.lockstep.raft.spi.ResultAccount;
 import dev.lockstep.raft.spi.Transport;
 import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.tools.Replay;
@@ -225,8 +225,7 @@ final class Kinds {
                         results.charge(100);
                     }
                 },
-                MemoryBudget.Account.class,
-                ResultAccount.class);
+                MemoryBudget.Account.class);
         heavy(
                 "group closed with a session and a subscription",
                 (on, name) -> {

@@ -16,15 +16,14 @@
  *   <li>Receive events: {@link PublishedEvent}, {@link EventBatch}, {@link EventPage}, {@link
  *       EventsCompacted}, {@link SubscriberTooSlow}.
  *   <li>Change the members: {@link Configuration}, {@link Membership}, {@link MembershipChange},
- *       {@link MemberCapabilities}, {@link PromotionWait}, {@link ZoneSpread}.
+ *       {@link MemberCapabilities}, {@link PromotionWait}.
  *   <li>Monitor: {@link Role}, {@link Fault}, {@link HostFinding}, {@link RecentError}, {@link
  *       PeerProgress}, {@link SnapshotTransfer}, {@link LeaderBalance}, {@link QuotaUse}, {@link
  *       StateHash}, {@link LogText}.
  *   <li>Write a storage plug-in: {@link Entry}, {@link EntryKind}, {@link LogPosition}, {@link
  *       HardState}, {@link Founding}, {@link MembershipFormat}, {@link RecoveredReplica}, {@link
- *       WrittenLog}, {@link LogRoom}, {@link SnapshotId}, {@link SnapshotMeta}, {@link
- *       PartialSnapshot}, {@link InitialStore}, {@link StorageException}, {@link
- *       DiskFullException}.
+ *       WrittenLog}, {@link SnapshotId}, {@link SnapshotMeta}, {@link PartialSnapshot}, {@link
+ *       InitialStore}, {@link StorageException}, {@link DiskFullException}.
  * </ul>
  */
 @NullMarked

@@ -1,11 +1,11 @@
 package dev.lockstep.raft.node;
 
+import dev.lockstep.raft.concurrent.Abandonable;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.runtime.request.DerivedCall;
-import dev.lockstep.raft.spi.Abandonable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 

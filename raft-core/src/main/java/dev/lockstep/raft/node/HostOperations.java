@@ -8,7 +8,6 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.runtime.HostInspector;
 import dev.lockstep.raft.runtime.HostRuntime;
-import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.opening.GroupCensus;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
@@ -355,15 +354,6 @@ public abstract class HostOperations {
     /** Returns the transport, for inspection. The host owns it: do not send on it or close it. */
     public Transport transport() {
         return runtime.transport();
-    }
-
-    /**
-     * Returns access to a group's sessions for a server that relays remote clients, or {@code null}
-     * if the group is not open or opening on this host.
-     */
-    public @Nullable SessionRelay sessionRelay(String group) {
-        GroupHandle handle = runtime.groups().group(GroupId.of(group));
-        return handle == null ? null : new SessionRelay(handle);
     }
 
     /**

@@ -1,11 +1,11 @@
 package dev.lockstep.raft.node;
 
+import dev.lockstep.raft.concurrent.Abandonable;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.runtime.request.GuardedFuture;
 import dev.lockstep.raft.runtime.request.WriteOrder;
-import dev.lockstep.raft.spi.Abandonable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;

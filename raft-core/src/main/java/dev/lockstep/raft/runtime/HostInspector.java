@@ -1,9 +1,9 @@
 package dev.lockstep.raft.runtime;
 
 import dev.lockstep.raft.concurrent.PlatformThread;
+import dev.lockstep.raft.core.event.LogRoom;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
-import dev.lockstep.raft.model.LogRoom;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RecentError;
 import dev.lockstep.raft.runtime.group.GroupHandle;

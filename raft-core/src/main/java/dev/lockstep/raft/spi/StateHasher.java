@@ -1,7 +1,5 @@
 package dev.lockstep.raft.spi;
 
-import java.util.List;
-import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
@@ -12,7 +10,7 @@ import java.util.function.LongSupplier;
 public interface StateHasher {
     /**
      * Identifies the state's types and the way in which they are hashed. Replicas with different
-     * schemes are compared only {@linkplain InParts in parts}, so a release can change either. It
+     * schemes are compared only in parts, as JSON states are, so a release can change either. It
      * must be constant. The scheme 0 means that the hash equals {@link StateMachine#stateHash}, and
      * is compared with that too.
      */
@@ -29,64 +27,14 @@ public interface StateHasher {
     LongSupplier capture();
 
     /**
-     * Returns whether a capture can have {@link InParts#splitParts}. The replica then takes no
-     * routine snapshot while its opening comparison is pending or has failed, because a rollback
-     * could not restore it. It must be constant.
+     * Returns whether a capture can have parts whose values depend on the snapshot from which the
+     * replica has started, as that of a JSON state can. The replica then takes no routine snapshot
+     * while its opening comparison is pending or has failed, because a rollback could not restore
+     * it. It must be constant.
      *
      * @since 0.10
      */
     default boolean findsSplitParts() {
         return false;
     }
-
-    /**
-     * A captured state that can also be hashed in parts, so that replicas with different schemes
-     * can be compared in the parts that both have. {@link #capture} may return one.
-     *
-     * @since 0.6
-     */
-    interface InParts extends LongSupplier {
-        /** The most parts that a state may have. */
-        int MAX_PARTS = 1024;
-
-        /**
-         * Computes the hash of each part, by a key that identifies the part in every release. Two
-         * releases that have applied the same commands correctly must agree on each key that both
-         * return. It is called after {@link #getAsLong}, under the same rules, but only when a
-         * replica opens or the replicas' schemes differ.
-         */
-        Map<Long, Long> parts();
-
-        /**
-         * Identifies the contents of the snapshot that the state machine has last written or
-         * restored, or that there is none. The default, 0, means unknown.
-         *
-         * @since 0.10
-         */
-        default long snapshotId() {
-            return 0;
-        }
-
-        /**
-         * Returns the parts that the restored snapshot lacked, and that later commands have filled
-         * only in the values that they have added. A voter that opens with such a part counts as
-         * differing while another voter lacks the part and has another {@link #snapshotId}. It is
-         * called after {@link #parts}.
-         *
-         * @since 0.10
-         */
-        default List<SplitPart> splitParts() {
-            return List.of();
-        }
-    }
-
-    /**
-     * A part whose values depend on the snapshot from which a replica has started.
-     *
-     * @param name the name that operators see
-     * @param key its key in {@link InParts#parts}
-     * @param parentKey the key of the part that encloses it
-     * @since 0.10
-     */
-    record SplitPart(String name, long key, long parentKey) {}
 }

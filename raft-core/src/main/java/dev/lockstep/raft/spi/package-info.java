@@ -25,7 +25,6 @@
  *   <li>Network: {@link Transport}.
  *   <li>Monitoring: {@link RaftMetrics}, {@link CallTracer}.
  *   <li>Threads and time: {@link Workers}, {@link EventLoop}, {@link Clock}.
- *   <li>The futures of a client: {@link Abandonable}.
  * </ul>
  *
  * <h2>Only used</h2>
@@ -40,8 +39,7 @@
  *       Directories}, {@link PrivateFiles}.
  *   <li>By transports: {@link Envelope}, {@link Lane}, {@link LinkDelay}, {@link PortCertificates}.
  *   <li>By plug-ins, servers and clients that share a host's resources: {@link MemoryBudget},
- *       {@link MemoryUse}, {@link FairShare}, {@link FileDescriptors}, {@link ResultAccount},
- *       {@link ResultRelease}.
+ *       {@link MemoryUse}, {@link FairShare}, {@link FileDescriptors}.
  * </ul>
  */
 @NullMarked

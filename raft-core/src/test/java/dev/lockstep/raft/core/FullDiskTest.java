@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.LogRoom;
 import dev.lockstep.raft.core.event.Refusal;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
@@ -18,7 +19,6 @@ import dev.lockstep.raft.message.TimeoutNow;
 import dev.lockstep.raft.message.VoteReply;
 import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.model.LogPosition;
-import dev.lockstep.raft.model.LogRoom;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.WrittenLog;
 import java.util.List;

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.LogRoom;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.ForwardProposal;
@@ -26,7 +27,6 @@ import dev.lockstep.raft.message.SleepReply;
 import dev.lockstep.raft.message.TimeoutNow;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.HardState;
-import dev.lockstep.raft.model.LogRoom;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.Payload;

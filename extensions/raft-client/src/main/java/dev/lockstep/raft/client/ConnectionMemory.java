@@ -2,9 +2,9 @@ package dev.lockstep.raft.client;
 
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.model.Overloaded;
+import dev.lockstep.raft.runtime.result.ResultAccount;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
-import dev.lockstep.raft.spi.ResultAccount;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -11,8 +11,8 @@ import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.GroupStatus;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
-import dev.lockstep.raft.node.SessionRelay;
 import dev.lockstep.raft.runtime.capability.ReservedAttributes;
+import dev.lockstep.raft.runtime.group.SessionRelay;
 import dev.lockstep.raft.runtime.request.DirectCalls;
 import dev.lockstep.raft.runtime.request.KeepAliveMachine;
 import dev.lockstep.raft.runtime.request.RestrictedCall;
@@ -35,13 +35,17 @@ record ServedGroup(
     /** Looks up a group, or throws {@link NotDone}. */
     static ServedGroup find(RaftHost host, String name) {
         RaftGroup group = host.group(name);
-        SessionRelay sessions = host.sessionRelay(name);
-        if (group == null || sessions == null) {
+        if (group == null) {
             throw new NotDone(
                     NotDone.Reason.CLOSED,
                     "group " + name + " is not open on " + host.identity().node());
         }
-        return new ServedGroup(group, sessions, group.status(), group.history().orElse(null));
+        return new ServedGroup(group, relayOf(group), group.status(), group.history().orElse(null));
+    }
+
+    /** Returns the sessions of a group that a host has returned. */
+    static SessionRelay relayOf(RaftGroup group) {
+        return ((SessionRelay.Source) group).sessionRelay();
     }
 
     /**

@@ -7,8 +7,9 @@ import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.SessionId;
+import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
-import dev.lockstep.raft.node.SessionRelay;
+import dev.lockstep.raft.runtime.group.SessionRelay;
 import dev.lockstep.raft.runtime.request.DirectCalls;
 import dev.lockstep.raft.transport.netty.platform.BoundedAllocator;
 import dev.lockstep.raft.transport.netty.platform.LogThrottle;
@@ -260,8 +261,9 @@ final class ServerRuntime {
     private void forgetEndedSessions(ClientQuota quota) {
         for (Map.Entry<String, List<SessionId>> held : quota.sessionsToVerify().entrySet()) {
             String group = held.getKey();
-            SessionRelay relay = host.sessionRelay(group);
-            if (relay != null) {
+            RaftGroup open = host.group(group);
+            if (open != null) {
+                SessionRelay relay = ServedGroup.relayOf(open);
                 // After a failure, the client's next request for a session causes another attempt.
                 var unused =
                         DirectCalls.start(() -> relay.ended(held.getValue()))

@@ -128,7 +128,7 @@ class RaftClientTest {
         GroupClient group = cluster.remote(seeded(seed));
         group.openSession().get();
         SessionId closed = group.openSession().get().id();
-        cluster.hosts.get("n1").sessionRelay("g").close(closed).get();
+        ServedGroup.relayOf(cluster.hosts.get("n1").group("g")).close(closed).get();
 
         until(() -> failure(group.openSession()) == null);
         assertThat(reason(group.openSession())).isEqualTo(NotDone.Reason.TOO_MANY_SESSIONS);

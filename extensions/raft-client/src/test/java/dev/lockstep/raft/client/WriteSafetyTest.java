@@ -6,14 +6,14 @@ import static dev.lockstep.raft.client.TestCluster.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.client.wire.Address;
+import dev.lockstep.raft.concurrent.Abandonable;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftSession;
-import dev.lockstep.raft.node.SessionRelay;
-import dev.lockstep.raft.spi.Abandonable;
+import dev.lockstep.raft.runtime.group.SessionRelay;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -144,7 +144,7 @@ class WriteSafetyTest {
 
     @Test
     void leaderAppendsARelayedCommandOnlyInItsPlace() {
-        SessionRelay relay = cluster.hosts.get("n1").sessionRelay("g");
+        SessionRelay relay = ServedGroup.relayOf(cluster.hosts.get("n1").group("g"));
         long stream = 7;
         assertThat(failure(relay.propose(X, stream, 2, 1))).isInstanceOf(NotDone.class);
         assertThat(relay.propose(X, stream, 2, 0).join().answer().asLong()).isEqualTo(1);

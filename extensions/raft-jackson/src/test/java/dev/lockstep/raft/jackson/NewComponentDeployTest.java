@@ -10,6 +10,7 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.runtime.LoggedLines;
+import dev.lockstep.raft.runtime.hash.InParts;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.ForwardingStateMachine;
@@ -318,7 +319,7 @@ class NewComponentDeployTest {
 
     /** Hashes as Lockstep 0.9 does. */
     private static StateMachine withoutSnapshotId(StateMachine machine) {
-        record Parts(StateHasher.InParts state) implements StateHasher.InParts {
+        record Parts(InParts state) implements InParts {
             @Override
             public long getAsLong() {
                 return state.getAsLong();

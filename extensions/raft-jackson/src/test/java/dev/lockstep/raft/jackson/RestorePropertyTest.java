@@ -5,7 +5,7 @@ import static dev.lockstep.raft.jackson.GeneratedLogic.describe;
 import static dev.lockstep.raft.jackson.GeneratedLogic.initialState;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.raft.spi.StateHasher;
+import dev.lockstep.raft.runtime.hash.InParts;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.util.Map;
@@ -83,7 +83,7 @@ class RestorePropertyTest {
     }
 
     private static Map<Long, Long> parts(Replica<Object> replica) {
-        return ((StateHasher.InParts) replica.stateHasher().capture()).parts();
+        return ((InParts) replica.stateHasher().capture()).parts();
     }
 
     private static void assertAlike(Replica<Object> a, Replica<Object> b, boolean withAdded) {

@@ -1,9 +1,9 @@
 package dev.lockstep.raft.jackson;
 
+import dev.lockstep.raft.runtime.hash.InParts;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.SnapshotSource;
-import dev.lockstep.raft.spi.StateHasher;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -39,7 +39,7 @@ class StateHolder<S> extends JsonStateMachine<S, String, String, String> {
     }
 
     Map<Long, Long> parts() {
-        return ((StateHasher.InParts) stateHasher().capture()).parts();
+        return ((InParts) stateHasher().capture()).parts();
     }
 
     String json() throws IOException {

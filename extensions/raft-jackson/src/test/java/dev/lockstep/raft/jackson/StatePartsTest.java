@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeName;
-import dev.lockstep.raft.spi.StateHasher;
+import dev.lockstep.raft.runtime.hash.InParts;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -279,8 +279,8 @@ class StatePartsTest {
         Tree tree = Tree.at("lrl", 1);
         Map<Long, Long> old = parts(new Widest(List.of(same), same, same, same, same, tree));
         Map<Long, Long> next = parts(new Next(List.of(same), same, same, same, same, tree, same));
-        assertThat(old).hasSizeBetween(1000, StateHasher.InParts.MAX_PARTS);
-        assertThat(next).hasSizeBetween(1000, StateHasher.InParts.MAX_PARTS);
+        assertThat(old).hasSizeBetween(1000, InParts.MAX_PARTS);
+        assertThat(next).hasSizeBetween(1000, InParts.MAX_PARTS);
         assertThat(next.keySet().containsAll(old.keySet())).isFalse();
         assertThat(differing(old, next)).isZero();
         for (int i = 10; i < 46; i++) {

@@ -3,7 +3,7 @@ package dev.lockstep.raft.core.autopilot;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
-import dev.lockstep.raft.model.ZoneSpread;
+import dev.lockstep.raft.quorum.ZoneSpread;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,9 +1,9 @@
 package dev.lockstep.raft.core.log;
 
+import dev.lockstep.raft.core.event.LogRoom;
 import dev.lockstep.raft.core.event.PersistToken;
 import dev.lockstep.raft.core.state.TermState;
 import dev.lockstep.raft.model.LogPosition;
-import dev.lockstep.raft.model.LogRoom;
 
 /**
  * Tracks how much of the log is durable locally and whether the disk accepts more.

@@ -3,8 +3,8 @@ package dev.lockstep.raft.runtime.apply;
 import dev.lockstep.raft.runtime.proposal.ProposalGate;
 import dev.lockstep.raft.runtime.queue.ApplyQueue;
 import dev.lockstep.raft.runtime.request.ResultReceiver;
+import dev.lockstep.raft.runtime.result.ResultAccount;
 import dev.lockstep.raft.spi.Clock;
-import dev.lockstep.raft.spi.ResultAccount;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.capability;
 
-import dev.lockstep.raft.model.ZoneSpread;
+import dev.lockstep.raft.quorum.ZoneSpread;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;

@@ -4,7 +4,7 @@ import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
-import dev.lockstep.raft.model.ZoneSpread;
+import dev.lockstep.raft.quorum.ZoneSpread;
 import dev.lockstep.raft.runtime.logging.Phrases;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import java.util.ArrayList;

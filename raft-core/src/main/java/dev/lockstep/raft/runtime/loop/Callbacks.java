@@ -1,7 +1,7 @@
 package dev.lockstep.raft.runtime.loop;
 
+import dev.lockstep.raft.runtime.result.ResultAccount;
 import dev.lockstep.raft.spi.MemoryBudget;
-import dev.lockstep.raft.spi.ResultAccount;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ObjIntConsumer;

@@ -1,8 +1,8 @@
 package dev.lockstep.raft.runtime.loop;
 
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.runtime.result.ResultAccount;
 import dev.lockstep.raft.spi.MemoryBudget;
-import dev.lockstep.raft.spi.ResultAccount;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 

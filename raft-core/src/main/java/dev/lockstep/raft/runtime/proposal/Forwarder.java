@@ -11,7 +11,7 @@ import dev.lockstep.raft.runtime.request.PendingCall;
 import dev.lockstep.raft.runtime.request.RefusalCauses;
 import dev.lockstep.raft.runtime.request.ReplyFields;
 import dev.lockstep.raft.runtime.request.ResultReceiver;
-import dev.lockstep.raft.spi.ResultAccount;
+import dev.lockstep.raft.runtime.result.ResultAccount;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 

@@ -9,9 +9,9 @@ import dev.lockstep.raft.runtime.queue.ApplyLoad;
 import dev.lockstep.raft.runtime.queue.ResultSize;
 import dev.lockstep.raft.runtime.request.Completion;
 import dev.lockstep.raft.runtime.request.ResultReceiver;
+import dev.lockstep.raft.runtime.result.ResultAccount;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
-import dev.lockstep.raft.spi.ResultAccount;
 import org.jspecify.annotations.Nullable;
 
 /**

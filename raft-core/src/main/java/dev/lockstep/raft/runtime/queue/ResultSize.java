@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.queue;
 
-import dev.lockstep.raft.spi.ResultAccount;
+import dev.lockstep.raft.runtime.result.ResultAccount;
 
 /**
  * Estimates the size of a group's next result, as a moving average in which small results count as

@@ -1,10 +1,10 @@
 package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.LogRoom;
 import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
-import dev.lockstep.raft.model.LogRoom;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;

@@ -6,7 +6,7 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.spi.ResultAccount;
+import dev.lockstep.raft.runtime.result.ResultAccount;
 import java.util.function.Consumer;
 
 /** Sends a request's outcome to the replica that forwarded it. */

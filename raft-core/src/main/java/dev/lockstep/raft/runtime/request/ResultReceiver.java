@@ -1,7 +1,7 @@
 package dev.lockstep.raft.runtime.request;
 
 import dev.lockstep.raft.model.OutcomeUnknown;
-import dev.lockstep.raft.spi.ResultAccount;
+import dev.lockstep.raft.runtime.result.ResultAccount;
 
 /** The caller or peer that waits for a result, as the memory budget sees it. Thread-safe. */
 public interface ResultReceiver {

@@ -1,12 +1,12 @@
 package dev.lockstep.raft.testkit.cluster;
 
+import dev.lockstep.raft.concurrent.Abandonable;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.Subscription;
 import dev.lockstep.raft.runtime.request.CallResources;
-import dev.lockstep.raft.spi.Abandonable;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;

@@ -4,7 +4,7 @@ import dev.lockstep.raft.admin.api.Members;
 import dev.lockstep.raft.admin.api.ZoneRisk;
 import dev.lockstep.raft.admin.api.ZoneSafety;
 import dev.lockstep.raft.model.NodeId;
-import dev.lockstep.raft.model.ZoneSpread;
+import dev.lockstep.raft.quorum.ZoneSpread;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;

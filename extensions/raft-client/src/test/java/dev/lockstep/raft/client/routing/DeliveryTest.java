@@ -2,7 +2,7 @@ package dev.lockstep.raft.client.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.raft.spi.Abandonable;
+import dev.lockstep.raft.concurrent.Abandonable;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 

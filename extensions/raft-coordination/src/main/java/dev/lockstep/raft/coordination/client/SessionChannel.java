@@ -1,5 +1,6 @@
 package dev.lockstep.raft.coordination.client;
 
+import dev.lockstep.raft.concurrent.Abandonable;
 import dev.lockstep.raft.coordination.state.structure.Wire;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
@@ -7,7 +8,6 @@ import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SessionExpired;
 import dev.lockstep.raft.node.RaftSession;
-import dev.lockstep.raft.spi.Abandonable;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;

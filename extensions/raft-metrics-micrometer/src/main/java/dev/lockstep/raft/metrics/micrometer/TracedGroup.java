@@ -1,16 +1,16 @@
 package dev.lockstep.raft.metrics.micrometer;
 
+import dev.lockstep.raft.concurrent.Abandonable;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.model.Stamped;
-import dev.lockstep.raft.node.DirectCompletion;
 import dev.lockstep.raft.node.ForwardingGroupClient;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftSession;
+import dev.lockstep.raft.node.direct.DirectCompletion;
 import dev.lockstep.raft.runtime.request.DerivedCall;
 import dev.lockstep.raft.runtime.request.DirectCalls;
-import dev.lockstep.raft.spi.Abandonable;
 import dev.lockstep.raft.spi.CallTracer;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.util.concurrent.CancellationException;

@@ -1,5 +1,9 @@
-package dev.lockstep.raft.model;
+package dev.lockstep.raft.quorum;
 
+import dev.lockstep.raft.model.LogText;
+import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.ReplicaId;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -36,7 +40,12 @@ public record ZoneSpread(
      *     -}
      */
     public static String checkName(String zone) {
-        Names.check("a zone name", zone);
+        if (!zone.matches("[A-Za-z0-9._-]{1,64}")) {
+            throw new IllegalArgumentException(
+                    "a zone name must have 1 to 64 characters from A-Z a-z 0-9 . _ - but is '"
+                            + LogText.escape(zone)
+                            + "'");
+        }
         return zone;
     }
 

@@ -1,4 +1,4 @@
-package dev.lockstep.raft.node;
+package dev.lockstep.raft.runtime.group;
 
 import dev.lockstep.raft.applied.SessionChange;
 import dev.lockstep.raft.model.Payload;
@@ -6,13 +6,12 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.model.Stamped;
-import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.session.SessionChanges;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Opens, renews and closes sessions on behalf of clients in other processes. Unlike a {@link
+ * Opens, renews and closes sessions on behalf of clients in other processes. Unlike a {@code
  * RaftSession}, such a session belongs to no host: it expires unless its client renews it, which it
  * can do through any replica. It also relays such a client's commands in the client's order.
  *
@@ -21,7 +20,12 @@ import java.util.concurrent.CompletableFuture;
 public final class SessionRelay {
     private final GroupHandle group;
 
-    SessionRelay(GroupHandle group) {
+    /** Implemented by the groups that a host returns. */
+    public interface Source {
+        SessionRelay sessionRelay();
+    }
+
+    public SessionRelay(GroupHandle group) {
         this.group = group;
     }
 
@@ -58,7 +62,7 @@ public final class SessionRelay {
     }
 
     /**
-     * Proposes like {@link GroupClient#proposeStamped}, at a place in the client's stream. The
+     * Proposes like {@code GroupClient.proposeStamped}, at a place in the client's stream. The
      * command fails as {@code Overloaded} if the leader has not appended the one at {@code after}
      * in its term. The client then resends its unanswered commands in order.
      *
@@ -75,7 +79,7 @@ public final class SessionRelay {
                 .call(() -> group.proposeStamped(command, stream, position, after));
     }
 
-    /** Proposes like {@link GroupClient#proposeOnce}, at a place as for {@link #propose}. */
+    /** Proposes like {@code GroupClient.proposeOnce}, at a place as for {@link #propose}. */
     public CompletableFuture<Payload> proposeOnce(
             SessionCommand command, long stream, long position, long after) {
         return group.context()

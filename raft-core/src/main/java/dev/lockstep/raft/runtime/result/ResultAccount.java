@@ -1,7 +1,9 @@
-package dev.lockstep.raft.spi;
+package dev.lockstep.raft.runtime.result;
 
 import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.Overloaded;
+import dev.lockstep.raft.spi.MemoryBudget;
+import dev.lockstep.raft.spi.MemoryUse;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;

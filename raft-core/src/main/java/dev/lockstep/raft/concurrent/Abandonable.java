@@ -1,4 +1,4 @@
-package dev.lockstep.raft.spi;
+package dev.lockstep.raft.concurrent;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;

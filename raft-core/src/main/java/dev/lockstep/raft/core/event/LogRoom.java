@@ -1,4 +1,4 @@
-package dev.lockstep.raft.model;
+package dev.lockstep.raft.core.event;
 
 /** The state of the free space for a host's log. */
 public enum LogRoom {

@@ -1,4 +1,4 @@
-package dev.lockstep.raft.spi;
+package dev.lockstep.raft.runtime.result;
 
 import java.util.concurrent.atomic.AtomicLong;
 

@@ -1,4 +1,6 @@
-package dev.lockstep.raft.node;
+package dev.lockstep.raft.node.direct;
+
+import dev.lockstep.raft.node.GroupClient;
 
 /**
  * Implemented by a {@link GroupClient} that can bypass its callback thread. It is meant for

@@ -1,0 +1,41 @@
+package dev.lockstep.raft.runtime.hash;
+
+import dev.lockstep.raft.spi.StateHasher;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongSupplier;
+
+/**
+ * A captured state that can also be hashed in parts, so that replicas with different schemes can be
+ * compared in the parts that both have. {@link StateHasher#capture} may return one.
+ */
+public interface InParts extends LongSupplier {
+    /** The most parts that a state may have. */
+    int MAX_PARTS = 1024;
+
+    /**
+     * Computes the hash of each part, by a key that identifies the part in every release. Two
+     * releases that have applied the same commands correctly must agree on each key that both
+     * return. It is called after {@link #getAsLong}, under the same rules, but only when a replica
+     * opens or the replicas' schemes differ.
+     */
+    Map<Long, Long> parts();
+
+    /**
+     * Identifies the contents of the snapshot that the state machine has last written or restored,
+     * or that there is none. The default, 0, means unknown.
+     */
+    default long snapshotId() {
+        return 0;
+    }
+
+    /**
+     * Returns the parts that the restored snapshot lacked, and that later commands have filled only
+     * in the values that they have added. A voter that opens with such a part counts as differing
+     * while another voter lacks the part and has another {@link #snapshotId}. It is called after
+     * {@link #parts}.
+     */
+    default List<SplitPart> splitParts() {
+        return List.of();
+    }
+}
