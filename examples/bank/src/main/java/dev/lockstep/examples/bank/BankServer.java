@@ -38,6 +38,7 @@ final class BankServer implements RaftListener {
         }
         String node = args[0];
         Path directory = Path.of(args[1]);
+        String cluster = Migration.clusterOf(directory);
         String[] seeds = args[3].split(",", -1);
         String address = seeds[Placement.HOSTS.indexOf(node)];
         PayoutService service = PayoutService.at(URI.create(args[4]));
@@ -45,7 +46,7 @@ final class BankServer implements RaftListener {
         breaker.getEventPublisher().onStateTransition(event -> LOG.warn("{}", event));
         RaftHost.Builder builder =
                 RaftHost.builder()
-                        .cluster(Placement.CLUSTER)
+                        .cluster(cluster)
                         .node(node)
                         .peers(args[2].split(",", -1))
                         .storage(FileStorage.in(directory.resolve("raft")))
@@ -57,7 +58,7 @@ final class BankServer implements RaftListener {
                 RaftHost host = builder.start();
                 ClientServer server = ClientServer.builder().listen(address).start(host);
                 RaftClient client =
-                        RaftClient.builder().cluster(Placement.CLUSTER).seeds(seeds).build()) {
+                        RaftClient.builder().cluster(cluster).seeds(seeds).build()) {
             Bank bank = new Bank(client::group);
             PayoutSaga payouts = new PayoutSaga(bank, service, breaker);
             List<QueueWorker> workers =

@@ -34,6 +34,7 @@ final class HostedShards implements Closeable {
         for (String shard : Placement.SHARDS) {
             List<NodeId> voters = Placement.hostsOf(shard);
             if (voters.contains(host.identity().node())) {
+                Migration.convertStore(directory.resolve(shard));
                 Ledger ledger = new Ledger(directory.resolve(shard));
                 ledgers.add(ledger);
                 RaftGroup group = host.open(shard, voters, ledger);

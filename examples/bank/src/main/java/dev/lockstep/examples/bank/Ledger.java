@@ -18,6 +18,9 @@ import dev.lockstep.raft.rocksdb.RocksStateMachine;
 import dev.lockstep.raft.rocksdb.Row;
 import dev.lockstep.raft.rocksdb.Table;
 import dev.lockstep.raft.rocksdb.Transaction;
+import java.io.BufferedInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
 import java.nio.file.Path;
 
 /**
@@ -42,6 +45,16 @@ final class Ledger extends RocksStateMachine<Request, Query, Result> {
 
     Ledger(Path directory) {
         super(CODECS, directory);
+    }
+
+    @Override
+    public void restore(DataInputStream snapshot) throws IOException {
+        var in = new DataInputStream(new BufferedInputStream(snapshot));
+        if (Migration.isOldSnapshot(in)) {
+            Migration.restoreSnapshot(in, this);
+        } else {
+            super.restore(in);
+        }
     }
 
     @Override

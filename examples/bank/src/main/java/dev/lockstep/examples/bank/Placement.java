@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 
 /** Assigns accounts to shards by consistent hashing, and each shard to three of five hosts. */
 final class Placement {
-    /** Changes with the snapshot format: a host of the cluster "bank" would misread ours. */
+    /** The cluster's name, unless a host's directory has a file {@code cluster} with another. */
     static final String CLUSTER = "bank-2";
 
     /** Another list moves no data, and can found an empty twin of a shard. See raft-shards. */
