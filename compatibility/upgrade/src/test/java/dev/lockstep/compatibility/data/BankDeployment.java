@@ -118,7 +118,9 @@ final class BankDeployment extends Deployment {
                 () ->
                         client.group(shard)
                                 .propose(Payload.of(command))
-                                .handle((result, failure) -> result == null ? null : result.asString())
+                                .handle(
+                                        (result, failure) ->
+                                                result == null ? null : result.asString())
                                 .join());
     }
 

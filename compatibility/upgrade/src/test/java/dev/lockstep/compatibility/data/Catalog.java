@@ -17,7 +17,6 @@ import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.OffsetDateTime;
-import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.LinkedHashMap;
@@ -175,7 +174,8 @@ final class Catalog extends JsonStateMachine<Catalog.State, Catalog.Change, Stri
     protected String read(String name) {
         State state = state();
         return name.isEmpty()
-                ? List.of(state.items().keySet(), state.names(), state.arrivals(), state.tags()).toString()
+                ? List.of(state.items().keySet(), state.names(), state.arrivals(), state.tags())
+                        .toString()
                 : String.valueOf(state.items().get(name));
     }
 }

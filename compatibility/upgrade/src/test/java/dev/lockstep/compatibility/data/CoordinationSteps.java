@@ -49,14 +49,24 @@ record CoordinationSteps(Coordination coordination, Clock clock) {
                                     .toDays();
                     case "latch" -> coordination.countDownLatch(name).getCount();
                     case "revoked" ->
-                            coordination.inspector().lease(Long.parseLong(name)).join().orElseThrow().revoked();
+                            coordination
+                                    .inspector()
+                                    .lease(Long.parseLong(name))
+                                    .join()
+                                    .orElseThrow()
+                                    .revoked();
                     case "renew-as" -> {
                         var owner = CoordinationPolicy.builder(name).use("").build();
-                        yield hex(coordination.group().propose(owner.admit(bytes("010200000001", rest))).join());
+                        yield hex(
+                                coordination
+                                        .group()
+                                        .propose(owner.admit(bytes("010200000001", rest)))
+                                        .join());
                     }
                     case "shedlock" -> shedLock(name);
                     // The API offers these two only to the lease's client, which was killed.
-                    case "end-lease" -> hex(coordination.group().propose(bytes("010300000001", name)).join());
+                    case "end-lease" ->
+                            hex(coordination.group().propose(bytes("010300000001", name)).join());
                     case "grants" -> hex(coordination.group().read(bytes("0204", name)).join());
                     default -> throw new IllegalArgumentException("unknown step " + verb);
                 };

@@ -56,7 +56,9 @@ final class KvDeployment extends Deployment {
                         .redirectErrorStream(true)
                         .redirectOutput(log.toFile())
                         .start();
-        Await.until(() -> "the server does not answer; see " + log, () -> !server.isAlive() || connects());
+        Await.until(
+                () -> "the server does not answer; see " + log,
+                () -> !server.isAlive() || connects());
         if (!server.isAlive()) {
             throw new AssertionError(Files.readString(log));
         }

@@ -104,7 +104,10 @@ class LibraryDeployment extends Deployment implements Clock {
             case "zone" -> hosts.get(asked).zone(NodeId.of(name)).orElse("unknown");
             case "members" -> {
                 var members = group(name).members().membership();
-                yield "voters " + nodes(members.voters()) + ", learners " + nodes(members.learners());
+                yield "voters "
+                        + nodes(members.voters())
+                        + ", learners "
+                        + nodes(members.learners());
             }
             case "set-voters" -> {
                 var voters = List.of(rest.split(" ", -1)).stream().map(NodeId::of).toList();
@@ -160,7 +163,8 @@ class LibraryDeployment extends Deployment implements Clock {
         for (String group : isWitness ? List.<String>of() : groups) {
             Path store = Files.createDirectories(home.resolve("stores")).resolve(group);
             if (group.equals(Coordination.DEFAULT_GROUP)) {
-                Coordination coordination = Coordination.builder().clock(this).leaseTtl(Duration.ofHours(1)).open(host);
+                Coordination coordination =
+                        Coordination.builder().clock(this).leaseTtl(Duration.ofHours(1)).open(host);
                 coordinations.put(node, coordination);
                 running.push(coordination::close);
             } else if (group.equals("shards")) {

@@ -37,7 +37,11 @@ class RecordedDataIT {
     /** Returns every part of every recording. An archive or a transcript alone fails. */
     static List<Arguments> parts() throws IOException {
         List<Arguments> parts = new ArrayList<>();
-        for (String name : list(RECORDED).stream().map(file -> file.replaceAll("\\.(zip|txt)$", "")).distinct().toList()) {
+        for (String name :
+                list(RECORDED).stream()
+                        .map(file -> file.replaceAll("\\.(zip|txt)$", ""))
+                        .distinct()
+                        .toList()) {
             if (!name.equals("README.md")) {
                 try (FileSystem zip = FileSystems.newFileSystem(RECORDED.resolve(name + ".zip"))) {
                     List<String> contents = list(zip.getPath("/"));
@@ -77,7 +81,8 @@ class RecordedDataIT {
         }
         // Other members would hide the halt or the repair of one replica.
         try (Stream<Path> files = Files.walk(directory)) {
-            assertThat(files).noneMatch(file -> file.getFileName().toString().matches("(fault|damaged)-.*"));
+            assertThat(files)
+                    .noneMatch(file -> file.getFileName().toString().matches("(fault|damaged)-.*"));
         }
     }
 
@@ -85,7 +90,9 @@ class RecordedDataIT {
         if (name.endsWith("-bank")) {
             return new BankDeployment(hosts, cluster);
         }
-        return name.endsWith("-kv") ? new KvDeployment(hosts, cluster) : new LibraryDeployment(hosts, cluster);
+        return name.endsWith("-kv")
+                ? new KvDeployment(hosts, cluster)
+                : new LibraryDeployment(hosts, cluster);
     }
 
     /** Restores a backup set, or a directory of single backups. */
@@ -93,7 +100,14 @@ class RecordedDataIT {
         for (String node : isBank ? BankDeployment.NODES : List.of("n1")) {
             Path host = Files.createDirectories(directory.resolve(HOSTS).resolve(node));
             List<String> words = new ArrayList<>(List.of("storage", "restore", "--yes"));
-            words.addAll(List.of("--cluster", cluster, "--node", node, "--into", host.resolve("raft").toString()));
+            words.addAll(
+                    List.of(
+                            "--cluster",
+                            cluster,
+                            "--node",
+                            node,
+                            "--into",
+                            host.resolve("raft").toString()));
             if (isBank) {
                 words.add("--keep-voters");
                 Files.writeString(host.resolve("cluster"), cluster);

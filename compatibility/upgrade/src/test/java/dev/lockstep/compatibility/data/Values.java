@@ -1,12 +1,12 @@
 package dev.lockstep.compatibility.data;
 
+import dev.lockstep.compatibility.data.Catalog.Color;
 import dev.lockstep.raft.jackson.JsonCodecs;
 import dev.lockstep.raft.jackson.JsonStateMachine;
 import dev.lockstep.raft.jackson.ValueType;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
-import dev.lockstep.raft.spi.StateHasher;
 import java.net.URI;
 import java.time.Period;
 import java.time.YearMonth;
@@ -16,19 +16,20 @@ import java.time.ZonedDateTime;
 import java.util.Currency;
 import java.util.EnumMap;
 import java.util.EnumSet;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import dev.lockstep.compatibility.data.Catalog.Color;
 
 /** A JSON state machine with the types that 0.4 added. */
 final class Values extends JsonStateMachine<Values.State, Values.Put, String, String> {
     static final Codecs<Put, String, String> CODECS =
-            JsonCodecs.of(Put.class, String.class, String.class, ValueType.of(Period.class, Period::toString, Period::parse));
+            JsonCodecs.of(
+                    Put.class,
+                    String.class,
+                    String.class,
+                    ValueType.of(Period.class, Period::toString, Period::parse));
 
     record State(Map<String, Stored> items) {}
 

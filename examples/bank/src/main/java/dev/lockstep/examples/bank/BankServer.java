@@ -57,8 +57,7 @@ final class BankServer implements RaftListener {
         try (HostedShards shards = new HostedShards();
                 RaftHost host = builder.start();
                 ClientServer server = ClientServer.builder().listen(address).start(host);
-                RaftClient client =
-                        RaftClient.builder().cluster(cluster).seeds(seeds).build()) {
+                RaftClient client = RaftClient.builder().cluster(cluster).seeds(seeds).build()) {
             Bank bank = new Bank(client::group);
             PayoutSaga payouts = new PayoutSaga(bank, service, breaker);
             List<QueueWorker> workers =
