@@ -42,7 +42,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # earlier releases are built from the history
+          fetch-depth: 0 # the latest release is built from the history
           persist-credentials: false
       - uses: actions/setup-java@v5
         with:

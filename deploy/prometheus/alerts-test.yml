@@ -282,22 +282,8 @@ tests:
 
   - interval: 1m
     input_series:
-      - {series: 'lockstep_certificate_left_seconds{instance="n1"}', values: 86400x20}
       - {series: 'lockstep_findings{instance="n1", check="certificates", severity="warning"}', values: 0x20}
       - {series: 'lockstep_findings{instance="n2", check="certificates", severity="warning"}', values: 1x20}
-    alert_rule_test:
-      - alertname: LockstepCertificateExpiring
-        eval_time: 19m
-        exp_alerts:
-          - exp_labels: {severity: warning, instance: n2}
-            exp_annotations:
-              summary: A certificate of n2 expires soon or is not valid
-              description: Run lockstep doctor for the port, and replace the files.
-
-  - interval: 1m
-    input_series:
-      - {series: 'lockstep_certificate_left_seconds{instance="n1"}', values: 388800x20}
-      - {series: 'lockstep_certificate_left_seconds{instance="n2"}', values: 346200-60x20}
     alert_rule_test:
       - alertname: LockstepCertificateExpiring
         eval_time: 19m

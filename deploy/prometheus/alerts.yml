@@ -154,11 +154,8 @@ groups:
           summary: The clock of {{ $labels.node }} is more than 5 s from log time
           description: Check time synchronization on this node and the leader.
 
-      # The second line is for nodes before 0.4, which have no findings. Vault may renew 90 days with 4.5 left.
       - alert: LockstepCertificateExpiring
-        expr: |
-          sum without (check, severity) (lockstep_findings{check="certificates", severity!="not_checked"}) > 0
-          or (lockstep_certificate_left_seconds < 4 * 86400 unless on (job, instance) lockstep_findings)
+        expr: sum without (check, severity) (lockstep_findings{check="certificates", severity!="not_checked"}) > 0
         labels: {severity: warning}
         annotations:
           summary: A certificate of {{ $labels.instance }} expires soon or is not valid

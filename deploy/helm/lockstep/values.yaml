@@ -11,7 +11,7 @@ image:
 replicas: 3 # without the witness
 cluster: "" # default: as installed, at first the objects' name
 founders: [] # default: as installed, at first all nodes
-join: false # nodes that are not founders join by themselves, so raising replicas grows the cluster; needs Lockstep 0.10
+join: false # nodes that are not founders join by themselves, so raising replicas grows the cluster
 removedMembers: [] # the nodes that an upgrade may stop, after retire.sh
 removedSecurity: [] # what an upgrade may turn off: password, tls or service.tlsSecret
 config: {} # further configuration keys, such as election-timeout: 2s
@@ -86,7 +86,7 @@ resources: # no CPU limit: throttling delays heartbeats
   requests: {cpu: "1", memory: 2Gi}
   limits: {memory: 2Gi}
 javaOptions: -XX:MaxRAMPercentage=50 # leaves memory for direct buffers and the page cache
-rollingUpdate: # needs Lockstep 0.10
+rollingUpdate:
   enabled: false # Kubernetes replaces the pods, and each waits until it is safe to stop; otherwise use rollout.sh
   maxWaitSeconds: 900 # a pod then stops even if the quorum needs it; added to terminationGracePeriodSeconds
 minReadySeconds: 10

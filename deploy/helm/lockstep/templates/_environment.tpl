@@ -35,15 +35,14 @@
 - name: LOCKSTEP_FOUNDERS # stays the same when the cluster grows
   value: {{ include "lockstep.founders" . }}
 {{- end }}
-- name: RAFT_FOUNDERS # for the service's own code; a release before 0.10 refuses LOCKSTEP_FOUNDERS
+- name: RAFT_FOUNDERS # for the service's own code
   value: {{ include "lockstep.founders" . }}
 - name: LOCKSTEP_STORAGE_DIRECTORY
   value: /data/raft
 - name: LOCKSTEP_ADMIN_LISTEN
   value: 0.0.0.0:{{ $v.admin.port }}
 {{- end }}
-{{- /* A service that embeds a release before 0.5 would not start with an empty zone. */}}
-{{- if and (ne $v.zoneSpread "none") (eq $v.application "kv") }}
+{{- if and (ne $v.zoneSpread "none") (not (regexMatch "(?i)(^|,)(lockstep[._-])?zone(,|$)" (include "lockstep.ownKeys" .))) }}
 - name: LOCKSTEP_ZONE # empty unless Kubernetes copies this label from the pod's machine
   valueFrom:
     fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
