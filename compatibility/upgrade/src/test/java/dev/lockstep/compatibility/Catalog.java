@@ -35,17 +35,14 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/**
- * A JSON state machine whose commands, results and state hold every kind of type that release 0.3
- * supports. It may use only that release's API.
- */
+/** A JSON state machine whose commands, results and state hold many kinds of types. */
 final class Catalog
         extends JsonStateMachine<Catalog.State, Catalog.Change, Catalog.Find, Catalog.Found> {
     static final String GROUP = "catalog";
     static final Codecs<Change, Find, Found> CODECS =
             JsonCodecs.of(Change.class, Find.class, Found.class);
 
-    /** Any annotation of this name counts, and a release's class path lacks JSpecify. */
+    /** Any annotation of this name counts, and the release's class path lacks JSpecify. */
     @Retention(RetentionPolicy.RUNTIME)
     @interface Nullable {}
 

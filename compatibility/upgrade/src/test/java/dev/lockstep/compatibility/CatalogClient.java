@@ -11,16 +11,12 @@ import dev.lockstep.raft.coordination.Permit;
 import dev.lockstep.raft.coordination.map.Compare;
 import dev.lockstep.raft.coordination.map.Transaction;
 import dev.lockstep.raft.coordination.map.Write;
-import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.model.SessionId;
-import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.node.TypedClient;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -29,16 +25,14 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Adds to each name the structures that are new in release 0.3, and an item of the {@link Catalog}.
- * It may use only that release's API.
+ * Adds to each name a read-write lock, a latch, TTLs, owned leases, reserved tokens and an item of
+ * the {@link Catalog}.
  */
-class CatalogClient extends CoordinationClient {
+final class CatalogClient extends CoordinationClient {
     private static final Duration REFILL = Duration.ofDays(31);
-    private static final int FILL_BYTES = 64 * 1024;
 
     private final TypedClient<Catalog.Change, Catalog.Find, Catalog.Found> catalog;
     private final Map<String, Readers> readers = new HashMap<>();
-    private final List<RaftSession> fillers = new ArrayList<>();
 
     private record Readers(List<Permit> holders, CompletableFuture<Permit> writer) {}
 
@@ -49,17 +43,6 @@ class CatalogClient extends CoordinationClient {
 
     public static void main(String[] arguments) throws IOException {
         serve(arguments, CatalogClient::new);
-    }
-
-    @Override
-    String answer(String request, String name) {
-        return switch (request) {
-            case "fill-session" -> fillSession();
-            case "free-sessions" -> freeSessions();
-            case "fill-map" -> fillMap(name);
-            case "list" -> catalog.read(new Catalog.Find(name)).join().text();
-            default -> super.answer(request, name);
-        };
     }
 
     @Override
@@ -164,31 +147,6 @@ class CatalogClient extends CoordinationClient {
                                 });
         expired.join();
         return super.release(name);
-    }
-
-    /** Leaves a large result unacknowledged. */
-    private String fillSession() {
-        RaftSession session = catalog.group().openSession().join();
-        fillers.add(session);
-        return catalog.proposeOnce(session.id(), 1, 1, new Catalog.Pad(FILL_BYTES))
-                .thenApply(result -> "done")
-                .exceptionally(failure -> CoordinationHost.describe(RaftException.in(failure)))
-                .join();
-    }
-
-    private String freeSessions() {
-        fillers.forEach(RaftSession::close);
-        fillers.clear();
-        return "done";
-    }
-
-    private String fillMap(String key) {
-        try {
-            coordination.map("filler").put(key, "x".repeat(FILL_BYTES));
-            return "done";
-        } catch (NotDone e) {
-            return CoordinationHost.describe(e);
-        }
     }
 
     /** Proposes a command as a host does for a client with a policy. */

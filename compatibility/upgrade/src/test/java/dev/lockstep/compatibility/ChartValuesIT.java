@@ -11,17 +11,16 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.yaml.snakeyaml.Yaml;
 
 /**
- * Compares the Helm chart's defaults and schema with those of each release. deploy/helm/test/run
- * also upgrades that release's chart with Helm.
+ * Compares the Helm chart's defaults and schema with those of the release, apart from {@link
+ * Breaks}. deploy/helm/test/run also upgrades the release's chart with Helm.
  */
 class ChartValuesIT {
-    private static final Path CURRENT = Path.of("../..");
     private static final String VALUES = "deploy/helm/lockstep/values.yaml";
     private static final String SCHEMA = "deploy/helm/lockstep/values.schema.json";
 
@@ -29,20 +28,21 @@ class ChartValuesIT {
     private static final Set<String> UNRESTRICTING =
             Set.of("$schema", "definitions", "description", "title", "properties");
 
-    @ParameterizedTest
-    @EnumSource(from = "FIFTH")
-    void everyValueKeepsItsDefault(Release release) throws Exception {
-        Map<String, Object> released = defaults(release.source());
+    @Test
+    void valuesKeepTheirDefaultsAndAreStillAccepted() throws Exception {
+        Map<String, Object> released = defaults(Release.source());
         assertThat(released)
                 .containsEntry("/tls/certManager/duration", "2160h")
                 .containsEntry("/config", Map.of());
-        assertThat(defaults(CURRENT)).containsAllEntriesOf(released);
-    }
+        released.entrySet().removeAll(defaults(Breaks.ROOT).entrySet());
+        List<String> changes = new ArrayList<>(released.keySet());
+        changes.addAll(restrictions(text(Release.source(), SCHEMA), text(Breaks.ROOT, SCHEMA)));
 
-    @ParameterizedTest
-    @EnumSource(from = "FIFTH")
-    void schemaAcceptsEveryValueThatItAccepted(Release release) throws Exception {
-        assertThat(restrictions(text(release.source(), SCHEMA), text(CURRENT, SCHEMA))).isEmpty();
+        Breaks.assertListed(
+                Breaks.Kind.CHART,
+                changes.stream()
+                        .map(change -> change.replaceAll("^/|[: ].*", "").replace('/', '.'))
+                        .toList());
     }
 
     @ParameterizedTest
@@ -62,7 +62,7 @@ class ChartValuesIT {
                     "resources": {              | "resources": {"properties": {"limits": {}}, | /resources/limits was unrestricted
                     """)
     void narrowerSchemaIsDetected(String from, String to, String finding) throws Exception {
-        String released = text(Release.latest().source(), SCHEMA);
+        String released = text(Release.source(), SCHEMA);
         assertThat(restrictions(released, released.replace(from, to))).contains(finding);
     }
 

@@ -15,12 +15,6 @@ final class ClassArchive {
 
     private ClassArchive() {}
 
-    /** Before release 0.5, too few of the listed classes exist to repay an archive's creation. */
-    static boolean suits(Version version) {
-        return version.jars().stream()
-                .anyMatch(jar -> jar.getFileName().toString().startsWith("raft-rocksdb-"));
-    }
-
     /** Returns a version's archive, and creates it if it is missing or older than a jar. */
     static Path of(Version version) throws IOException, InterruptedException {
         Path archive = DIRECTORY.resolve("%08x.jsa".formatted(version.jars().hashCode()));
@@ -40,7 +34,9 @@ final class ClassArchive {
         return archive;
     }
 
-    /** Lists the classes that a current host loads. An archive skips those that a release lacks. */
+    /**
+     * Lists the classes that a current host loads. An archive skips those that the release lacks.
+     */
     private static Path classList() throws IOException, InterruptedException {
         Path list = DIRECTORY.resolve("classes.txt");
         create(list, Version.current(), ClassArchive::runHost);
@@ -73,7 +69,7 @@ final class ClassArchive {
                 host.awaitReply();
                 host.ask("add name " + host.ask("open-session"));
                 host.ask("contents");
-                host.finish();
+                host.finish().requireSuccess();
             }
         }
     }

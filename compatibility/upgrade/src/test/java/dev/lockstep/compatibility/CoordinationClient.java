@@ -1,7 +1,5 @@
 package dev.lockstep.compatibility;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.lockstep.raft.client.RaftClient;
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.DistributedMap;
@@ -15,9 +13,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.node.GroupClient;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -26,10 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/**
- * A remote client that creates, describes and releases one of each structure under a name. It may
- * use only the API of release 0.2.
- */
+/** A remote client that creates, describes and releases one of each structure under a name. */
 class CoordinationClient {
     /** Outlasts a test, so that only lost state can end a lease. */
     static final Duration TTL = Duration.ofHours(1);
@@ -57,36 +50,24 @@ class CoordinationClient {
                 Coordination.builder()
                         .leaseTtl(TTL)
                         .connect(client.group(Coordination.DEFAULT_GROUP));
-        counter = client.group(CoordinationHost.COUNTER);
+        counter = client.group(Counter.GROUP);
     }
 
-    /**
-     * Takes the cluster's name, its seeds and optionally a token, and answers requests on standard
-     * input.
-     */
-    public static void main(String[] arguments) throws IOException {
-        serve(arguments, CoordinationClient::new);
-    }
-
+    /** Takes the cluster's name and its seeds, and answers requests on standard input. */
     static void serve(String[] arguments, Function<RaftClient, CoordinationClient> factory)
             throws IOException {
-        var requests = new BufferedReader(new InputStreamReader(System.in, UTF_8));
-        RaftClient.Builder builder =
+        try (RaftClient remote =
                 RaftClient.builder()
                         .cluster(arguments[0])
                         .seeds(arguments[1].split(",", -1))
-                        .timeout(Duration.ofMinutes(1));
-        try (RaftClient remote =
-                (arguments.length > 2 ? builder.token(arguments[2]) : builder).build()) {
+                        .timeout(Duration.ofMinutes(1))
+                        .build()) {
             CoordinationClient client = factory.apply(remote);
-            for (String line = requests.readLine(); line != null; line = requests.readLine()) {
-                String[] words = line.split(" ", -1);
-                System.out.println(Program.REPLY + client.answer(words[0], words[1]));
-            }
+            Requests.serve(words -> client.answer(words[0], words[1]));
         }
     }
 
-    String answer(String request, String name) {
+    private String answer(String request, String name) {
         return switch (request) {
             case "create" -> create(name);
             case "describe" -> describe(name);

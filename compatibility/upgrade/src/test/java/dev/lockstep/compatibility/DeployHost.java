@@ -1,17 +1,12 @@
 package dev.lockstep.compatibility;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
-import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.StateMachine;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
@@ -19,7 +14,7 @@ import java.util.stream.Stream;
 
 /**
  * Opens groups with any release of {@link Profiles} or {@link Orders}, so that a deploy needs no
- * new JVM. It may use only the API of release 0.6.
+ * new JVM.
  */
 final class DeployHost {
     private final RaftHost host;
@@ -36,11 +31,8 @@ final class DeployHost {
         HostConfig config = HostConfig.loader().file(Path.of(arguments[0])).load();
         try (RaftHost host = config.hostBuilder().start()) {
             var application = new DeployHost(host, StoreFiles.beside(config.directory()).root());
-            System.out.println(Program.REPLY + RaftHost.libraryVersion());
-            var requests = new BufferedReader(new InputStreamReader(System.in, UTF_8));
-            for (String line = requests.readLine(); line != null; line = requests.readLine()) {
-                System.out.println(Program.REPLY + application.answer(line.split(" ", -1)));
-            }
+            Requests.reply(RaftHost.libraryVersion());
+            Requests.serve(application::answer);
         }
     }
 
@@ -50,12 +42,8 @@ final class DeployHost {
             case "deploy" -> deploy(words[1], words[2], words[3], words[4]);
             case "standing" -> standing(group);
             case "propose" ->
-                    group.typed(Profiles.CODECS).openSession().join().propose(words[2]).join();
-            case "read" ->
-                    group.typed(Profiles.CODECS)
-                            .read(words[2])
-                            .exceptionally(e -> CoordinationHost.describe(RaftException.in(e)))
-                            .join();
+                    group.typed(Profiles.CODECS).renewingSession().propose(words[2]).join();
+            case "read" -> group.typed(Profiles.CODECS).read(words[2]).join();
             default -> throw new IllegalArgumentException("unknown request " + words[0]);
         };
     }

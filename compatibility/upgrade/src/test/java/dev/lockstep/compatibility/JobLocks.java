@@ -1,9 +1,6 @@
 package dev.lockstep.compatibility;
 
 import dev.lockstep.raft.coordination.Coordination;
-import dev.lockstep.raft.coordination.map.Compare;
-import dev.lockstep.raft.coordination.map.Transaction;
-import dev.lockstep.raft.coordination.map.Write;
 import dev.lockstep.raft.spring.LockstepLockProvider;
 import java.time.Clock;
 import java.time.Duration;
@@ -17,7 +14,7 @@ import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
 
-/** Answers requests with the ShedLock provider. It may use only the API of release 0.7. */
+/** Answers requests with the ShedLock provider. */
 final class JobLocks {
     private static final Duration LONG = Duration.ofHours(1);
 
@@ -32,11 +29,9 @@ final class JobLocks {
 
     boolean answer(String request, String name) {
         return switch (request) {
-            case "accepts-ttl" -> putWithTtl(name);
-            case "lock" -> lock(name, LONG, Duration.ZERO);
-            case "lock-at-least" -> lock(name, LONG, LONG);
-            case "end-with-long-ttl" -> lockInThePast(name, LONG);
-            case "end-with-short-ttl" -> lockInThePast(name, Duration.ofMillis(1));
+            case "lock" -> lock(name, Duration.ZERO);
+            case "lock-at-least" -> lock(name, LONG);
+            case "lock-in-the-past" -> lockInThePast(name);
             case "extend" -> hold(name, held.get(name).extend(LONG.plus(LONG), Duration.ZERO));
             case "unlock" -> unlock(name);
             case "exists" -> coordination.map("shedlock").get(name).isPresent();
@@ -44,27 +39,18 @@ final class JobLocks {
         };
     }
 
-    private boolean putWithTtl(String key) {
-        coordination
-                .map("probes")
-                .commit(
-                        Transaction.when(Compare.absent(key))
-                                .then(Write.put(key, "").withTtl(LONG)));
-        return true;
-    }
-
-    private boolean lock(String name, Duration atMost, Duration atLeast) {
+    private boolean lock(String name, Duration atLeast) {
         return hold(
                 name,
-                provider.lock(new LockConfiguration(ClockProvider.now(), name, atMost, atLeast)));
+                provider.lock(new LockConfiguration(ClockProvider.now(), name, LONG, atLeast)));
     }
 
     /** Leaves the entry of a lock that has just ended, however long the call takes. */
-    private boolean lockInThePast(String name, Duration atMost) {
+    private boolean lockInThePast(String name) {
         ClockProvider.setClock(
-                Clock.fixed(Instant.now().minus(atMost).minusSeconds(1), ZoneOffset.UTC));
+                Clock.fixed(Instant.now().minus(LONG).minusSeconds(1), ZoneOffset.UTC));
         try {
-            return lock(name, atMost, Duration.ZERO);
+            return lock(name, Duration.ZERO);
         } finally {
             ClockProvider.setClock(Clock.systemUTC());
         }

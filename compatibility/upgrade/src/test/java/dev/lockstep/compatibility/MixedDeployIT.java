@@ -14,9 +14,10 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Deploys changes of an application while n1 runs release 0.6 and n2 runs this version. Then both
+ * Deploys changes of an application while n1 runs the release and n2 runs this version. Then both
  * are killed, n1 is upgraded, and n2 is rolled back. Every check runs on each of the two, with the
- * other as its leader. The third host stays on 0.6, and votes only where a majority is needed.
+ * other as its leader. The third host stays on the release, and votes only where a majority is
+ * needed.
  *
  * <p>The checks are:
  *
@@ -41,7 +42,7 @@ class MixedDeployIT {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
 
-    private CoordinationCluster cluster;
+    private MixedCluster cluster;
 
     @AfterEach
     void stopCluster() throws Exception {
@@ -52,8 +53,8 @@ class MixedDeployIT {
 
     @Test
     void harmlessDeploysPassAndFaultyOnesStopAcrossUpgradeAndRollback() throws Exception {
-        Version released = Release.SIXTH.version();
-        cluster = new CoordinationCluster(directory, "deploys", DeployHost.class, "n1", "n2", "n3");
+        Version released = Release.version();
+        cluster = new MixedCluster(directory, "deploys", DeployHost.class, "n1", "n2", "n3");
         cluster.configure(node -> "proposal-timeout=60s");
         cluster.configure(node -> "heartbeat-interval=250ms"); // saves CPU time
         cluster.configure(node -> "transport.max-backoff=400ms"); // shortens each restart
@@ -222,13 +223,13 @@ class MixedDeployIT {
         }
 
         /** Reopens a replica while the other version leads. */
-        void deploy(String node, String application, String outcome) throws InterruptedException {
+        void deploy(String node, String application, String outcome) throws Exception {
             lead(other(node));
             open(node, application);
             await(node, outcome);
         }
 
-        void lead(String node) {
+        void lead(String node) throws Exception {
             cluster.lockstep("transfer", node, "--group", name);
         }
 
@@ -239,7 +240,7 @@ class MixedDeployIT {
 
         String await(String node, String expected) throws InterruptedException {
             var standing = new AtomicReference<String>();
-            CoordinationCluster.poll(
+            MixedCluster.poll(
                     () ->
                             "after a deploy of '%s', %s on %s is not %s but %s. The logs are in %s"
                                     .formatted(

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
 /**
- * Promotes a learner of release 0.7 under a leader of this version, and the other way round. The
+ * Promotes a learner of the release under a leader of this version, and the other way round. The
  * learner's host requests every change, so each is forwarded between the versions.
  *
  * <p>A leader often learns one fact in two ways. Each test therefore leaves it only the signal that
@@ -26,25 +26,30 @@ import org.junit.jupiter.params.provider.FieldSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class MixedPromotionIT {
     private static final List<String> NODES = List.of("old", "new");
+    private static final String THIRD = "third";
     private static final String LEARNER = "learner.*";
     private static final String COMPARING = "learner COMPARING";
     private static final String DIFFERS = "learner DIFFERS";
     private static final String VOTER = "voter";
 
-    private CoordinationCluster cluster;
+    private MixedCluster cluster;
     private RemoteReplica leader;
     private RemoteReplica learner;
 
     @BeforeAll
     void startCluster(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws Exception {
-        cluster = new CoordinationCluster(directory, "promotions", MembersHost.class, "old", "new");
+        cluster = new MixedCluster(directory, "promotions", MembersHost.class, "old", "new", THIRD);
         cluster.configure(node -> "proposal-timeout=30s");
         cluster.configure(node -> "transport.max-backoff=400ms");
+        cluster.configure(node -> node.equals(THIRD) ? "election-priority=0" : "");
         configureLearners("overdue", "proposal-timeout=4s");
+        configureLearners("swap", "proposal-timeout=4s");
         configureLearners("exempt", "compare-state-on-open=false");
         configureLearners("held", "election-priority=0"); // it is a voter at first
-        cluster.startWithoutWaiting(Release.SEVENTH.version(), "old");
+        cluster.startWithoutWaiting(Release.version(), "old");
         cluster.startWithoutWaiting(Version.current(), "new");
+        cluster.startWithoutWaiting(Release.version(), THIRD);
+        cluster.host(THIRD).awaitReply();
         assertThat(cluster.host("old").awaitReply())
                 .as("the version of Lockstep")
                 .isNotEqualTo(cluster.host("new").awaitReply());
@@ -142,6 +147,24 @@ class MixedPromotionIT {
 
         learner.ask("resume");
         learner.awaitRole(VOTER);
+    }
+
+    /** The text of the leader's refusal makes the requester repeat the swap until its timeout. */
+    @ParameterizedTest
+    @FieldSource("NODES")
+    void forwardedSwapKeepsTheOldVoterUntilTheNewOneVotes(String node) throws Exception {
+        open("swap", node, Behavior.PAUSES_IN_APPLY);
+        RemoteReplica leaving = leader.on(THIRD);
+        leaving.open(Behavior.CORRECT);
+        leaving.change(Action.ADD_VOTER, VOTER);
+        learner.await("REFUSED: .*learner " + node + ".*", "swap", node, THIRD);
+        leaving.awaitRole(VOTER);
+
+        learner.ask("resume");
+        learner.awaitRole(VOTER);
+        learner.ask("swap", node, THIRD);
+        leaving.awaitRole("absent");
+        assertThat(learner.ask("propose", "")).isEqualTo("2");
     }
 
     /** Opens a group with one command on the other host, and a replica that is no member yet. */

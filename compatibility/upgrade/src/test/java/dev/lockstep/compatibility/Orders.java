@@ -18,8 +18,7 @@ import java.util.stream.IntStream;
 
 /**
  * RocksDB tables with composite keys of every component type. A command adds a batch of orders for
- * a customer, and a query checks them. Both respond with the customer's number of batches. It may
- * use only the API of release 0.6.
+ * a customer, and a query checks them. Both respond with the customer's number of batches.
  */
 final class Orders extends RocksStateMachine<String, String, String> {
     /** More rows than the check of a table samples. */

@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
-/** A counter whose comparison a test can delay or fail. It may use only the API of release 0.7. */
+/** A counter whose comparison a test can delay or fail. */
 final class PausingCounter implements StateMachine, StateHasher {
     enum Behavior {
         CORRECT,

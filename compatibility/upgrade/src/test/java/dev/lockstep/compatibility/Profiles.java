@@ -15,7 +15,7 @@ import java.util.Set;
 
 /**
  * A nested JSON state, before and after a safe change of its types. A command adds a number of
- * users, and every call responds with their total. It may use only the API of release 0.6.
+ * users, and every call responds with their total.
  */
 @SuppressWarnings("SameNameButDifferent") // two releases of the same types
 abstract class Profiles<S> extends JsonStateMachine<S, String, String, String> {

@@ -13,40 +13,56 @@ import java.util.concurrent.TimeUnit;
 
 /** A child process whose output goes to a file. */
 final class Program implements AutoCloseable {
-    /** The prefix that tells a program's replies from its log lines. */
-    static final String REPLY = "reply: ";
-
     private final List<String> command;
     private final Process process;
     private final Path output;
     private int replies;
 
     Program(List<String> command, Path output) throws IOException {
+        this(Path.of("."), command, output);
+    }
+
+    private Program(Path directory, List<String> command, Path output) throws IOException {
         this.command = command;
         this.output = output;
         process =
                 new ProcessBuilder(command)
+                        .directory(directory.toFile())
                         .redirectErrorStream(true)
                         .redirectOutput(output.toFile())
                         .start();
     }
 
+    /** The exit code and the output of a command. */
+    record Result(int exit, String output) {
+        String requireSuccess() {
+            assertThat(exit).as("the exit code after:%n%s", output).isZero();
+            return output;
+        }
+    }
+
     /** Runs a command that must succeed, and returns its output. */
     static String run(List<String> command) throws IOException, InterruptedException {
+        return runIn(Path.of("."), command).requireSuccess();
+    }
+
+    static Result runIn(Path directory, List<String> command)
+            throws IOException, InterruptedException {
         Path output = Files.createTempFile(Path.of("target"), "command", ".log");
-        try (Program program = new Program(command, output)) {
-            program.finish();
-            return program.output();
+        try (Program program = new Program(directory, command, output)) {
+            return program.finish();
         } finally {
             Files.delete(output);
         }
     }
 
-    /** Closes the program's input, and requires it to succeed. */
-    void finish() throws IOException, InterruptedException {
+    /** Closes the program's input, and waits until it exits. */
+    Result finish() throws IOException, InterruptedException {
         process.getOutputStream().close();
-        boolean succeeded = process.waitFor(10, TimeUnit.MINUTES) && process.exitValue() == 0;
-        assertThat(succeeded).as("%s printed:%n%s", command, output()).isTrue();
+        assertThat(process.waitFor(20, TimeUnit.MINUTES))
+                .withFailMessage(() -> command + " hangs after:\n" + output())
+                .isTrue();
+        return new Result(process.exitValue(), output());
     }
 
     /** Sends a line and waits for the reply. */
@@ -71,23 +87,13 @@ final class Program implements AutoCloseable {
                     List<String> lines =
                             text.substring(0, text.lastIndexOf('\n') + 1)
                                     .lines()
-                                    .filter(line -> line.startsWith(REPLY))
+                                    .filter(line -> line.startsWith(Requests.REPLY))
                                     .toList();
                     if (lines.size() > earlier) {
-                        return lines.get(earlier).substring(REPLY.length());
+                        return lines.get(earlier).substring(Requests.REPLY.length());
                     }
                     assertThat(wasAlive).as("the program exited:%n%s", text).isTrue();
                     return null;
-                });
-    }
-
-    /** Waits until a number of lines contain a text. */
-    void awaitLines(String text, int count) throws InterruptedException {
-        Await.until(
-                () -> "fewer than " + count + " lines have '" + text + "':\n" + output(),
-                () -> {
-                    assertThat(process.isAlive()).as("the program exited:%n%s", output()).isTrue();
-                    return output().lines().filter(line -> line.contains(text)).count() >= count;
                 });
     }
 

@@ -1,85 +1,79 @@
 package dev.lockstep.compatibility;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A released commit, which this module's pom.xml names. It is built on first use. */
-enum Release {
-    FIRST("lockstep.first-release"),
-    SECOND("lockstep.second-release"),
-    THIRD("lockstep.third-release"),
-    FOURTH("lockstep.fourth-release"),
-    FIFTH("lockstep.fifth-release"),
-    SIXTH("lockstep.sixth-release"),
-    SEVENTH("lockstep.seventh-release"),
-    EIGHTH("lockstep.eighth-release"),
-    NINTH("lockstep.released");
+/** The latest release, whose commit this module's pom.xml names. It is built on first use. */
+final class Release {
+    private static Path directory;
+    private static Version version;
 
-    private final String property;
+    private Release() {}
 
-    Release(String property) {
-        this.property = property;
-    }
-
-    static Release latest() {
-        return values()[values().length - 1];
-    }
-
-    /** Returns this release and the later ones, or for a sample only this one and the last two. */
-    List<Release> andLater() {
-        boolean isSample = Boolean.getBoolean("lockstep.sample");
-        Release previous = values()[values().length - 2];
-        return EnumSet.range(this, latest()).stream()
-                .filter(each -> !isSample || each == this || each.compareTo(previous) >= 0)
-                .toList();
-    }
-
-    /**
-     * Returns the release's jars, and this version's Jackson and ShedLock, which the KV server does
-     * not bring. From release 0.5 on they include the bank example, which brings that release's
-     * RocksDB.
-     */
-    Version version() throws IOException, InterruptedException {
-        Path directory = build();
-        List<Path> jars = new ArrayList<>(jarsIn(directory.resolve("lib")));
-        if (compareTo(FIFTH) >= 0) {
-            Path bank = directory.resolve("source/examples/bank/target");
-            jars.addAll(jarsIn(bank));
-            jarsIn(bank.resolve("lib")).stream()
-                    .filter(
-                            jar ->
-                                    Files.notExists(
-                                            directory.resolve("lib").resolve(jar.getFileName())))
-                    .forEach(jars::add);
+    /** Returns the release's jars, and the test programs compiled against them. */
+    static synchronized Version version() throws IOException, InterruptedException {
+        if (version == null) {
+            List<Path> jars = new ArrayList<>();
+            try (Stream<Path> files = Files.list(build().resolve("lib"))) {
+                files.sorted().forEach(jars::add);
+            }
+            // The KV server does not bring these libraries.
+            jars.addAll(named("(jackson|rocksdbjni)-.*", classPathOf("guide")));
+            jars.addAll(named("shedlock-.*", Version.current().jars()));
+            version = new Version(List.copyOf(jars), compilePrograms(jars));
         }
-        Version.current().jars().stream()
-                .filter(jar -> jar.getFileName().toString().matches("(jackson|shedlock)-.*"))
-                .forEach(jars::add);
-        return new Version(List.copyOf(jars));
-    }
-
-    private static List<Path> jarsIn(Path directory) throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.filter(file -> file.toString().endsWith(".jar")).sorted().toList();
-        }
+        return version;
     }
 
     /** Returns the root of the release's source tree. */
-    Path source() throws IOException, InterruptedException {
+    static Path source() throws IOException, InterruptedException {
         return build().resolve("source");
     }
 
-    /** The test JVMs share one build of each release, so they take turns. */
-    private synchronized Path build() throws IOException, InterruptedException {
-        String commit = System.getProperty(property);
-        Path directory = Path.of("target", commit).toAbsolutePath();
+    /** Returns the dependencies of the tests of one of the release's examples. */
+    static List<Path> classPathOf(String example) throws IOException, InterruptedException {
+        Path list = source().resolve("examples/" + example + "/target/class-path");
+        return Stream.of(Files.readString(list).split(File.pathSeparator)).map(Path::of).toList();
+    }
+
+    static List<Path> named(String regex, List<Path> jars) {
+        return jars.stream().filter(jar -> jar.getFileName().toString().matches(regex)).toList();
+    }
+
+    /** Only sources are compatible, so each class with a main method must compile on both. */
+    private static Path compilePrograms(List<Path> jars) throws IOException {
+        Path sources = Path.of("src/test/java");
+        List<Path> programs = new ArrayList<>();
+        try (Stream<Path> files = Files.list(sources.resolve("dev/lockstep/compatibility"))) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                if (Files.readString(file).contains("\n    public static void main(")) {
+                    programs.add(file);
+                }
+            }
+        }
+        Path classes = Files.createTempDirectory(Path.of("target"), "programs");
+        assertThat(Javac.errors(programs, sources, jars, classes))
+                .as("the test programs may use only the release's API")
+                .isEmpty();
+        return classes;
+    }
+
+    /** The test JVMs share one build, so they take turns. */
+    private static synchronized Path build() throws IOException, InterruptedException {
+        if (directory != null) {
+            return directory;
+        }
+        String commit = System.getProperty("lockstep.released");
+        Path build = Path.of("target", commit).toAbsolutePath();
         try (FileChannel turn =
                 FileChannel.open(
                         Path.of("target", commit + ".lock"),
@@ -90,10 +84,11 @@ enum Release {
                     List.of(
                             "./build-release",
                             commit,
-                            directory.toString(),
+                            build.toString(),
                             Path.of(System.getProperty("maven.home"), "bin", "mvn").toString(),
                             "-Dmaven.repo.local=" + System.getProperty("maven.repo.local")));
         }
+        directory = build;
         return directory;
     }
 }

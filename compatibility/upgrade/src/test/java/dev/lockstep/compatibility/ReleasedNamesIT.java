@@ -3,64 +3,65 @@ package dev.lockstep.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
-/** Checks that the released keys, metrics, commands and flags still exist. */
+/**
+ * Checks that the release's keys, metrics, commands and flags remain, apart from {@link Breaks}.
+ */
 class ReleasedNamesIT {
     private static final String FLAG = "(?<![\\w-])(--?[a-zA-Z][\\w.-]*\\w|-\\w)";
-
-    /** Each of these files is compared with the code by a test of its own module. */
-    @ParameterizedTest
-    @CsvSource(
-            delimiter = ';',
-            textBlock =
-                    """
-                    docs/reference/configuration.md; (?m)^\\| `([a-z][^`]*)`
-                    docs/reference/metrics.md; (?m)^\\| `(lockstep\\.[^`]+` \\| \\w+) \\|
-                    raft-spring-boot-starter/src/main/resources/META-INF/spring-configuration-metadata.json; "name": "([^"]+)"
-                    """)
-    void keysAndMetricsRemain(String file, String regex) throws Exception {
-        String after = Files.readString(Modules.resolve(Modules.CURRENT, file));
-        assertThat(Names.in(after, regex)).containsAll(Names.released(file, regex));
-    }
+    private static final String METRICS = "docs/reference/metrics.md";
+    private static final String SPRING =
+            "extensions/raft-spring-boot-starter/src/main/resources/META-INF/spring-configuration-metadata.json";
 
     @Test
-    void commandsAndTheirFlagsRemain() throws Exception {
-        List<String> released = new ArrayList<>();
-        for (Release release : Names.RELEASES) {
-            released.addAll(commandsAndFlags(release.version()));
-        }
-        assertThat(released)
-                .contains("members_add --learner", "storage_restore --into", "witness --config");
-        assertThat(commandsAndFlags(Version.current())).containsAll(released);
+    void namesRemain() throws Exception {
+        Set<String> released = names(Release.source(), Release.version());
+        assertThat(released).contains("members add --learner", "storage restore --into");
+        released.removeAll(names(Breaks.ROOT, Version.current()));
+
+        // The prefix keeps one source's name from hiding the loss of another's.
+        Breaks.assertListed(
+                Breaks.Kind.NAME,
+                released.stream().map(name -> name.replaceFirst("^\\w+: ", "")).toList());
     }
 
-    @ParameterizedTest
-    @CsvSource({
-        "example-kv, dev.lockstep.examples.kv.Server",
-        "raft-harness, dev.lockstep.raft.harness.cli.Main"
-    })
-    void flagsRemain(String artifact, String main) throws Exception {
-        Version current = Version.current();
-        List<String> flags = Names.in(current.run(main, "--help"), FLAG);
-        for (Release release : Names.RELEASES) {
-            String before = current.with(artifact, release.version()).run(main, "--help");
-            assertThat(flags).containsAll(Names.in(before, FLAG));
+    /** Each of the files is compared with the code by a test of its own module. */
+    private static Set<String> names(Path root, Version version) throws Exception {
+        Set<String> names = new TreeSet<>(commandsAndFlags(version));
+        String keys = Files.readString(root.resolve("docs/reference/configuration.md"));
+        add(names, "key", keys, "(?m)^\\| `([a-z][^`]*)`");
+        add(names, "spring", Files.readString(root.resolve(SPRING)), "\"name\": \"([^\"]+)\"");
+        String metrics = Files.readString(root.resolve(METRICS));
+        String metric = "(?m)^\\| `(lockstep\\.[^`]+)` \\| ";
+        for (String type :
+                Set.copyOf(Text.matches(metrics, "(?m)^\\| `lockstep\\.[^`]+` \\| (\\w+) \\|"))) {
+            add(names, type, metrics, metric + type + " ");
         }
+        add(names, "kv", version.run("dev.lockstep.examples.kv.Server", "--help"), FLAG);
+        add(names, "harness", version.run("dev.lockstep.raft.harness.cli.Main", "--help"), FLAG);
+        return names;
+    }
+
+    private static void add(Set<String> names, String source, String text, String regex) {
+        List<String> found = Text.matches(text, regex);
+        assertThat(found).as("the names of %s", source).isNotEmpty();
+        found.forEach(name -> names.add(source + ": " + name));
     }
 
     /** The completion script has one function for each command, which lists its flags. */
     private static List<String> commandsAndFlags(Version version) throws Exception {
         List<String> names = new ArrayList<>();
         String script = version.run(Version.COMMAND, "completion");
-        for (String function : Names.in(script, "(?s)\nfunction _picocli_lockstep_?(.*?)\n}")) {
-            String command = function.substring(0, function.indexOf('('));
-            String flags = String.join(" ", Names.in(function, "local (?:flag|arg)_opts=(.*)"));
-            Names.in(flags, FLAG).forEach(flag -> names.add(command + " " + flag));
+        for (String function : Text.matches(script, "(?s)\nfunction _picocli_lockstep_?(.*?)\n}")) {
+            String command = function.substring(0, function.indexOf('(')).replace('_', ' ');
+            String flags = String.join(" ", Text.matches(function, "local (?:flag|arg)_opts=(.*)"));
+            Text.matches(flags, FLAG).forEach(flag -> names.add((command + " " + flag).strip()));
         }
         return names;
     }

@@ -3,7 +3,7 @@ package dev.lockstep.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 /** Sends the requests of {@link JobLocks} to a cluster's hosts. */
-record RemoteLocks(CoordinationCluster cluster) {
+record RemoteLocks(MixedCluster cluster) {
     /** Contends for a lock, and leaves {@code held-HOLDER} and {@code kept-HOLDER} taken. */
     void share(String holder, String rival) throws Exception {
         String job = "job-" + holder;
@@ -14,7 +14,7 @@ record RemoteLocks(CoordinationCluster cluster) {
         assertReply(holder, "unlock " + job, true);
         assertReply(rival, "exists " + job, false);
 
-        assertReply(holder, "end-with-long-ttl " + job, true);
+        assertReply(holder, "lock-in-the-past " + job, true);
         assertReply(rival, "lock " + job, true);
         assertReply(holder, "unlock " + job, true); // too late to affect the rival's lock
         assertReply(holder, "lock " + job, false);
@@ -31,13 +31,5 @@ record RemoteLocks(CoordinationCluster cluster) {
         assertThat(cluster.host(node).ask(request))
                 .as("'%s' on %s", request, node)
                 .isEqualTo(Boolean.toString(expected));
-    }
-
-    void awaitReply(String node, String request, boolean expected) throws Exception {
-        CoordinationCluster.poll(
-                () ->
-                        "'%s' on %s is not %s. The logs are in %s"
-                                .formatted(request, node, expected, cluster.data(node).getParent()),
-                () -> cluster.host(node).ask(request).equals(Boolean.toString(expected)));
     }
 }

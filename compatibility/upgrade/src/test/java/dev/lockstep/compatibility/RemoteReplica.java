@@ -6,9 +6,9 @@ import dev.lockstep.raft.model.MembershipChange.Action;
 import java.util.concurrent.atomic.AtomicReference;
 
 /** Sends the requests of {@link MembersHost} for one node's replica of a group. */
-record RemoteReplica(CoordinationCluster cluster, String group, String founder, String node) {
+record RemoteReplica(MixedCluster cluster, String group, String founder, String node) {
     /** Returns the replica that is the only initial voter of its group. */
-    static RemoteReplica ofFounder(CoordinationCluster cluster, String group, String founder) {
+    static RemoteReplica ofFounder(MixedCluster cluster, String group, String founder) {
         return new RemoteReplica(cluster, group, founder, founder);
     }
 
@@ -17,12 +17,8 @@ record RemoteReplica(CoordinationCluster cluster, String group, String founder, 
     }
 
     /** Opens or reopens the replica. */
-    void open(String application) throws InterruptedException {
-        assertThat(ask("open", founder, application)).isEqualTo(MembersHost.DONE);
-    }
-
     void open(PausingCounter.Behavior behavior) throws InterruptedException {
-        open(behavior.name());
+        assertThat(ask("open", founder, behavior.name())).isEqualTo(Requests.DONE);
     }
 
     String ask(String request, String... arguments) throws InterruptedException {
@@ -32,7 +28,7 @@ record RemoteReplica(CoordinationCluster cluster, String group, String founder, 
     /** Repeats a request until its reply matches. */
     void await(String regex, String request, String... arguments) throws InterruptedException {
         var reply = new AtomicReference<String>();
-        CoordinationCluster.poll(
+        MixedCluster.poll(
                 () -> describe(request, regex, reply.get()),
                 () -> {
                     reply.set(ask(request, arguments));
@@ -51,10 +47,10 @@ record RemoteReplica(CoordinationCluster cluster, String group, String founder, 
      */
     void change(Action action, String regex) throws InterruptedException {
         var reply = new AtomicReference<String>();
-        CoordinationCluster.poll(
+        MixedCluster.poll(
                 () -> describe(action.name(), regex, reply.get()),
                 () -> {
-                    if (!MembersHost.DONE.equals(reply.get())) {
+                    if (!Requests.DONE.equals(reply.get())) {
                         reply.set(ask("change", action.name(), node));
                     }
                     return on(founder).ask("member", node).matches(regex);

@@ -10,24 +10,18 @@ import dev.lockstep.raft.rocksdb.Transaction;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.CRC32;
 
 /**
  * A list of names in RocksDB. A command adds a name and responds with its position. It also
- * overwrites and deletes rows of earlier commands, which the running hash must subtract. It may use
- * only the API of release 0.5.
+ * overwrites and deletes rows of earlier commands, which the running hash must subtract.
  */
 final class Rows extends RocksStateMachine<String, String, String> {
     static final String GROUP = "rows";
     static final Codecs<String, String, String> CODECS =
             new Codecs<>(Table.STRING, Table.STRING, Table.STRING);
 
-    /** A name with this prefix rewrites 10 MiB. A download records its progress every 4 MiB. */
-    static final String LARGE = "large-";
-
-    private static final int LARGE_ROWS = 160;
+    /** Makes a checkpoint span several chunks of a transfer. */
     private static final int LARGE_ROW_BYTES = 64 << 10;
 
     /** The keys start below zero, so that the order depends on how the sign is encoded. */
@@ -37,38 +31,21 @@ final class Rows extends RocksStateMachine<String, String, String> {
     private static final Table<String, Long> LAST = Table.of("last", Table.STRING, Table.LONG);
     private static final Table<Payload, Payload> BULK = Table.of("bulk", Table.BYTES, Table.BYTES);
 
-    private final AtomicInteger applied = new AtomicInteger();
-    private final AtomicBoolean miscomputes = new AtomicBoolean();
-
     Rows(Path directory) {
         super(CODECS, directory);
     }
 
-    /** Returns the number of commands that this process has applied. */
-    int applied() {
-        return applied.get();
-    }
-
-    /** Makes this replica store a wrong row for the next command. */
-    void miscompute() {
-        miscomputes.set(true);
-    }
-
     @Override
     protected String apply(String name, Transaction tx) {
-        applied.incrementAndGet();
         long position = tx.scan(NAMES).count();
         tx.put(NAMES, FIRST_KEY + position, name);
         tx.scan(LAST).forEach(row -> tx.delete(LAST, row.key()));
         tx.put(LAST, "ü-" + name, position);
-        tx.put(Payload.of("raw"), Payload.of(miscomputes.getAndSet(false) ? "wrong" : name));
+        tx.put(Payload.of("raw"), Payload.of(name));
         tx.put(Payload.of("empty-" + name), Payload.of(""));
-        Random random = new Random(position);
-        for (long row = 0; row < (name.startsWith(LARGE) ? LARGE_ROWS : 1); row++) {
-            byte[] incompressible = new byte[LARGE_ROW_BYTES];
-            random.nextBytes(incompressible);
-            tx.put(BULK, Payload.of(row), Payload.wrap(incompressible));
-        }
+        byte[] incompressible = new byte[LARGE_ROW_BYTES];
+        new Random(position).nextBytes(incompressible);
+        tx.put(BULK, Payload.of(position), Payload.wrap(incompressible));
         return Long.toString(position);
     }
 

@@ -1,69 +1,55 @@
 package dev.lockstep.compatibility;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.lockstep.raft.client.ClientServer;
 import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.node.TypedClient;
 import dev.lockstep.raft.spi.ReadLevel;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.nio.file.Path;
 import java.util.Map;
-import java.util.concurrent.locks.LockSupport;
 
-/**
- * Hosts the groups of a {@link CatalogHost}, and {@link Rows}. It may use only the API of release
- * 0.5.
- */
+/** Hosts the coordination group, a {@link Counter}, a {@link Catalog} and {@link Rows}. */
 final class RowsHost {
-    private static final long POLL_NANOS = 5_000_000;
+    static final int GROUPS = 4;
 
-    private final StoreFiles files;
-    private final Rows rows;
+    private final Coordination coordination;
+    private final JobLocks locks;
     private final TypedClient<String, String, String> client;
 
-    private RowsHost(RaftHost host, StoreFiles files, Rows rows) {
-        this.files = files;
-        this.rows = rows;
-        Map.of(
-                        CoordinationHost.COUNTER, new CoordinationHost.Counter(),
-                        Catalog.GROUP, new Catalog())
-                .forEach(host::open);
+    private RowsHost(RaftHost host, Coordination coordination, Rows rows) {
+        this.coordination = coordination;
+        locks = new JobLocks(coordination);
+        Map.of(Counter.GROUP, new Counter(), Catalog.GROUP, new Catalog()).forEach(host::open);
         client = host.open(Rows.GROUP, rows).typed(Rows.CODECS);
     }
 
     /** Takes a configuration file, and answers requests on standard input. */
     public static void main(String[] arguments) throws IOException {
         HostConfig config = HostConfig.loader().file(Path.of(arguments[0])).load();
-        StoreFiles files = StoreFiles.beside(config.directory());
-        try (Rows rows = new Rows(files.root());
+        try (Rows rows = new Rows(StoreFiles.beside(config.directory()).root());
                 RaftHost host = config.hostBuilder().start();
                 Coordination coordination = Coordination.open(host)) {
-            var application = new RowsHost(host, files, rows);
+            var application = new RowsHost(host, coordination, rows);
             try (ClientServer server = config.clientServer().orElseThrow().start(host)) {
-                System.out.println(Program.REPLY + coordination.group().id() + server.address());
-                var requests = new BufferedReader(new InputStreamReader(System.in, UTF_8));
-                for (String line = requests.readLine(); line != null; line = requests.readLine()) {
-                    System.out.println(Program.REPLY + application.answer(line.split(" ", -1)));
-                }
+                Requests.reply(server.address().toString());
+                Requests.serve(words -> application.answer(host, words));
             }
         }
     }
 
-    private String answer(String[] words) {
+    private String answer(RaftHost host, String[] words) {
         return switch (words[0]) {
             case "open-session" -> openSession();
             case "add" -> add(words[1], words[2], words[3]);
             case "contents" -> contents();
-            case "applied" -> Integer.toString(rows.applied());
-            case "miscompute" -> miscompute();
-            case "crash-in-download" -> crashInDownload();
-            default -> throw new IllegalArgumentException("unknown request " + words[0]);
+            case "latch" -> Boolean.toString(coordination.countDownLatch(words[1]).trySetCount(1));
+            case "ensure-leader" ->
+                    host.group(Rows.GROUP).ensureLeader(NodeId.of(words[1])).join().toString();
+            default -> Boolean.toString(locks.answer(words[0], words[1]));
         };
     }
 
@@ -81,24 +67,5 @@ final class RowsHost {
     private String contents() {
         client.read("").join(); // waits for every acknowledged command
         return client.read("", ReadLevel.LOCAL).join();
-    }
-
-    private String miscompute() {
-        rows.miscompute();
-        return "armed";
-    }
-
-    /** The process ends itself, because a kill from a busy test could come after the download. */
-    private String crashInDownload() {
-        new Thread(
-                        () -> {
-                            while (files.resumablePart() == null) {
-                                LockSupport.parkNanos(POLL_NANOS);
-                            }
-                            System.out.println(Program.REPLY + "crashed");
-                            Runtime.getRuntime().halt(1);
-                        })
-                .start();
-        return "watching";
     }
 }

@@ -1,27 +1,22 @@
 package dev.lockstep.compatibility;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 
 import dev.lockstep.raft.client.ClientServer;
 import dev.lockstep.raft.client.RaftClient;
 import dev.lockstep.raft.config.HostConfig;
-import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.shards.ShardSession;
 import dev.lockstep.raft.shards.ShardStatus;
 import dev.lockstep.raft.shards.Shards;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.stream.Stream;
 
-/** Hosts a shard set of {@link Orders}, and calls it. It may use only the API of release 0.6. */
+/** Hosts a shard set of {@link Orders}, and calls it. */
 final class ShardsHost {
     private static final int SHARDS = 3;
     private static final List<String> CUSTOMERS =
@@ -42,19 +37,13 @@ final class ShardsHost {
                                 .build()) {
             Shards shards =
                     Shards.builder("orders", SHARDS)
-                            .initialHosts(
-                                    Stream.of("n1", "n2", "n3")
-                                            .filter(node -> host.peers().contains(new NodeId(node)))
-                                            .toList())
+                            .initialHosts(List.of("n1", "n2", "n3"))
                             .store(
                                     StoreFiles.beside(config.directory()).root(),
                                     store -> new Orders(store, Orders.Types.ORIGINAL))
                             .start(host, client::group);
-            System.out.println(Program.REPLY + server.address());
-            var requests = new BufferedReader(new InputStreamReader(System.in, UTF_8));
-            for (String line = requests.readLine(); line != null; line = requests.readLine()) {
-                System.out.println(Program.REPLY + answer(shards, line));
-            }
+            Requests.reply(server.address().toString());
+            Requests.serve(words -> answer(shards, words[0]));
         }
     }
 

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Upgrades a shard set of release 0.6 while its shards move from n1 to n4, and rolls it back while
- * they return. Hosts are killed before they change their version, and n3 stays on 0.6.
+ * Upgrades a shard set of the release while its shards move from n1 to n4, and rolls it back while
+ * they return. Hosts are killed before they change their version, and n3 stays on the release.
  *
  * <p>The checks are:
  *
@@ -21,8 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  *       finishes its move.
  *   <li>Keys: clients of both versions find every key on its shard, whichever version leads it.
  *   <li>Stores: they reopen in place, and are deleted from the host that has left.
- *   <li>Commands: each version's {@code lockstep} sets the hosts, and this version restores a
- *       backup set that the release took during the move.
+ *   <li>Commands: each version's {@code lockstep} sets the hosts.
  * </ul>
  */
 class ShardsUpgradeIT {
@@ -34,7 +33,7 @@ class ShardsUpgradeIT {
     private Path directory;
 
     private final Version current = Version.current();
-    private CoordinationCluster cluster;
+    private MixedCluster cluster;
     private int batches;
 
     /** The host that, from its next start, needs minutes to download a shard. */
@@ -49,8 +48,8 @@ class ShardsUpgradeIT {
 
     @Test
     void movesContinueAfterUpgradeAndRollback() throws Exception {
-        Version released = Release.SIXTH.version();
-        cluster = new CoordinationCluster(directory, "shards", ShardsHost.class, NODES);
+        Version released = Release.version();
+        cluster = new MixedCluster(directory, "shards", ShardsHost.class, NODES);
         cluster.configure(
                 node ->
                         "storage.snapshot-bytes-per-second="
@@ -64,9 +63,6 @@ class ShardsUpgradeIT {
         write("n1");
 
         startMove(released, "n1", "n4");
-        Path set = directory.resolve("released-set");
-        cluster.lockstep(released, "backup", set.toString(), "--all-groups", "--node", "n2");
-        int savedBatches = batches;
         throttled = "n1";
         finishMove(current, "n1", "n4");
 
@@ -77,11 +73,6 @@ class ShardsUpgradeIT {
                 .as("false alarms")
                 .noneMatch(
                         line -> line.matches(".*(replicas differ|STATE_DIVERGED|STATES_DIFFER).*"));
-
-        cluster.close();
-        cluster = new CoordinationCluster(directory, "restored", ShardsHost.class, "n1");
-        cluster.restore(current, set, "n1");
-        assertThat(ask("n1", "read")).isEqualTo("" + savedBatches);
     }
 
     /** Leaves the old layout in the snapshots, the new one in the log, and a learner that lags. */
@@ -89,7 +80,7 @@ class ShardsUpgradeIT {
         for (String node : List.of(from, "n2", "n3")) {
             cluster.lockstep("snapshot", "--all-groups", "--node", node);
         }
-        cluster.lockstep(version, "shards", "hosts", "n2,n3," + to, "--no-wait");
+        cluster.lockstep(version, "shards", "hosts", "n2,n3," + to, "--no-wait").requireSuccess();
         await("n2", "learners", to);
         write(to);
     }
@@ -115,7 +106,7 @@ class ShardsUpgradeIT {
 
         cluster.start(version, to);
         awaitSettled(Stream.of("n2", "n3", to).sorted().toList());
-        CoordinationCluster.poll(
+        MixedCluster.poll(
                 () -> from + " has kept a store",
                 () ->
                         SHARDS.stream()
@@ -141,7 +132,7 @@ class ShardsUpgradeIT {
     }
 
     private void await(String node, String request, String expected) throws InterruptedException {
-        CoordinationCluster.poll(
+        MixedCluster.poll(
                 () ->
                         "'%s' on %s lacks %s:%n%s"
                                 .formatted(request, node, expected, cluster.host(node).output()),

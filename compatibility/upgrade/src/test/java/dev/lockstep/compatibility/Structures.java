@@ -6,7 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The structures that a released and a current {@link CoordinationClient} have created. */
+/** The structures that a released and a current {@link CatalogClient} have created. */
 final class Structures {
     private final Program oldClient;
     private final Program newClient;
@@ -18,31 +18,22 @@ final class Structures {
         this.newClient = newClient;
     }
 
-    /** Creates one of each structure with each client, and returns their descriptions. */
-    List<String> create(String name) throws Exception {
-        return List.of(create(oldClient, name + "-old"), create(newClient, name + "-new"));
+    /** Creates one of each structure with each client. */
+    void create(String name) throws Exception {
+        create(oldClient, name + "-old");
+        create(newClient, name + "-new");
     }
 
-    String create(Program client, String name) throws Exception {
+    private void create(Program client, String name) throws Exception {
         String description = client.ask("create " + name);
         descriptions.put(name, description);
         owners.put(name, client);
         assertThat(description)
                 .startsWith("locked=true permits=1 long=42 tokens=2 kept=second ")
                 .contains("answer=" + descriptions.size() + " ", "key=leased")
+                .contains(
+                        "latch=2 keys=[expiring, guarded, ids] revoked=true lostLeases=0,1 debtDays=93")
                 .doesNotContain("temporary");
-        return description;
-    }
-
-    int size() {
-        return descriptions.size();
-    }
-
-    /** Returns the current descriptions, which later changes leave alone. */
-    Structures copy() {
-        Structures copy = new Structures(oldClient, newClient);
-        copy.descriptions.putAll(descriptions);
-        return copy;
     }
 
     void assertUnchanged(Program... clients) throws Exception {

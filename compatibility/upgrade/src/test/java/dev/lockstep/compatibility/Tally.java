@@ -11,7 +11,7 @@ import java.util.TreeMap;
 
 /**
  * Counts the commands of each writer. A command is the writer's name, and its response is the new
- * count. It may use only the API of release 0.9.
+ * count.
  */
 final class Tally implements StateMachine {
     static final String GROUP = "tally";

@@ -1,15 +1,11 @@
 package dev.lockstep.compatibility;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.lockstep.raft.client.RaftClient;
 import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RenewingSession;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -19,7 +15,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Keeps commands for a {@link Tally} in flight in one renewing session. The response to its nth
  * command is n only if no command was lost, repeated or reordered. The program exits after any
- * other outcome. It may use only the API of release 0.9.
+ * other outcome.
  */
 final class TallyWriter {
     private static final int IN_FLIGHT = 8;
@@ -38,10 +34,7 @@ final class TallyWriter {
         try (RaftClient client =
                 HostConfig.loader().file(Path.of(arguments[0])).loadClient().build()) {
             var writer = new TallyWriter(client.group(Tally.GROUP));
-            var requests = new BufferedReader(new InputStreamReader(System.in, UTF_8));
-            for (String line = requests.readLine(); line != null; line = requests.readLine()) {
-                System.out.println(Program.REPLY + writer.answer(line.split(" ", -1)));
-            }
+            Requests.serve(writer::answer);
         }
     }
 

@@ -1,7 +1,5 @@
 package dev.lockstep.compatibility;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.lockstep.raft.cli.Main;
 import dev.lockstep.raft.harness.process.ScriptedNode;
 import java.io.File;
@@ -16,23 +14,24 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** One version of Lockstep and the KV server, with their dependencies. */
-record Version(List<Path> jars, boolean isMixed) {
+/**
+ * One version of Lockstep and the KV server, with their dependencies.
+ *
+ * @param programs the classes of the test programs, compiled against that version
+ */
+record Version(List<Path> jars, Path programs) {
     /** The main class of the {@code lockstep} command. */
     static final String COMMAND = "dev.lockstep.raft.cli.Main";
 
     static final String JAVA = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-
-    Version(List<Path> jars) {
-        this(jars, false);
-    }
 
     static Version current() {
         return new Version(
                 Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
                         .map(Path::of)
                         .filter(Files::isRegularFile)
-                        .toList());
+                        .toList(),
+                Path.of("target", "test-classes"));
     }
 
     Path jar(String artifact) {
@@ -44,13 +43,6 @@ record Version(List<Path> jars, boolean isMixed) {
                                         .matches(artifact + "-\\d.*(?<!-tests)\\.jar"))
                 .findFirst()
                 .orElseThrow(() -> new AssertionError(artifact + " is not among " + jars));
-    }
-
-    /** Returns this version with one artifact taken from another version. */
-    Version with(String artifact, Version from) {
-        List<Path> mixed = new ArrayList<>(jars);
-        mixed.set(mixed.indexOf(jar(artifact)), from.jar(artifact));
-        return new Version(mixed, true);
     }
 
     /** Makes a KV server run this version from its next start. */
@@ -71,11 +63,7 @@ record Version(List<Path> jars, boolean isMixed) {
                         "-XX:MetaspaceSize=256m",
                         "-XX:TieredStopAtLevel=1"));
         words.addAll(options);
-        words.addAll(
-                List.of(
-                        "-cp",
-                        classPath() + File.pathSeparator + Path.of("target", "test-classes"),
-                        main));
+        words.addAll(List.of("-cp", classPath() + File.pathSeparator + programs, main));
         Stream.of(arguments).map(Object::toString).forEach(words::add);
         return words;
     }
@@ -91,27 +79,23 @@ record Version(List<Path> jars, boolean isMixed) {
     }
 
     String classPath() {
-        return jars.stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator));
+        return join(jars);
     }
 
-    /** Verifying bytecode takes a fifth of a start, and can fail only if versions are mixed. */
+    static String join(List<Path> paths) {
+        return paths.stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator));
+    }
+
+    /** Verifying bytecode takes a fifth of a start. */
     private List<String> jvmOptions() {
-        if (isMixed) {
-            return List.of();
-        }
-        List<String> options =
-                new ArrayList<>(
-                        List.of(
-                                "-XX:+UnlockDiagnosticVMOptions",
-                                "-XX:-BytecodeVerificationRemote"));
         try {
-            if (ClassArchive.suits(this)) {
-                options.add("-XX:SharedArchiveFile=" + ClassArchive.of(this));
-            }
+            return List.of(
+                    "-XX:+UnlockDiagnosticVMOptions",
+                    "-XX:-BytecodeVerificationRemote",
+                    "-XX:SharedArchiveFile=" + ClassArchive.of(this));
         } catch (IOException | InterruptedException e) {
             throw new AssertionError("could not archive the classes of " + jars, e);
         }
-        return options;
     }
 
     /** Runs a class that must succeed, and returns its output. */
@@ -119,27 +103,14 @@ record Version(List<Path> jars, boolean isMixed) {
         return Program.run(command(jvmOptions(), main, arguments));
     }
 
-    void storageTool(Object... arguments) throws IOException, InterruptedException {
-        if (equals(current())) {
-            lockstep(
-                    Stream.concat(Stream.of("storage"), Stream.of(arguments).map(Object::toString))
-                            .toList());
-        } else {
-            run("dev.lockstep.raft.storage.tools.Main", arguments);
+    /** Runs this version's {@code lockstep} command. The current one needs no JVM of its own. */
+    Program.Result lockstep(List<String> words) throws IOException, InterruptedException {
+        if (!equals(current())) {
+            return Program.runIn(Path.of("."), command(jvmOptions(), COMMAND, words.toArray()));
         }
-    }
-
-    /** Runs the current {@code lockstep} command in this JVM, and requires it to succeed. */
-    static void lockstep(List<String> words) {
         StringWriter text = new StringWriter();
         PrintWriter out = new PrintWriter(text);
-        String[] arguments = words.toArray(String[]::new);
-        int exit = Main.run(Map.of(), out, out, arguments);
-        // A transfer ends after one election timeout, which a stall of the disk can outlast.
-        if (words.get(0).equals("transfer")
-                && text.toString().contains("transfer was not confirmed")) {
-            exit = Main.run(Map.of(), out, out, arguments);
-        }
-        assertThat(exit).as("%s printed:%n%s", words, text).isZero();
+        int exit = Main.run(Map.of(), out, out, words.toArray(String[]::new));
+        return new Program.Result(exit, text.toString());
     }
 }

@@ -1,9 +1,7 @@
 package dev.lockstep.compatibility;
 
 import static java.util.stream.Collectors.joining;
-import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.gson.Gson;
 import dev.lockstep.raft.harness.client.Await;
 import dev.lockstep.raft.harness.process.ReservedPort;
 import java.io.IOException;
@@ -25,28 +23,24 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** Processes of {@link CoordinationHost} and {@link CoordinationClient}, each on any version. */
-final class CoordinationCluster implements AutoCloseable {
+/** Processes of a host program and its clients, each on either version. */
+final class MixedCluster implements AutoCloseable {
     private static final long POLL_MILLIS = 100;
 
     private record Ports(ReservedPort peer, ReservedPort client, ReservedPort admin) {}
-
-    record Proxies(ChecksumProxy peer, ChecksumProxy client) {}
 
     private final Path directory;
     private final String name;
     private final Class<?> hostMain;
     private final List<UnaryOperator<String>> settings = new ArrayList<>();
     private final Map<String, Ports> ports = new LinkedHashMap<>();
-    private final Map<String, Proxies> proxies = new LinkedHashMap<>();
     private final Set<String> witnesses = new HashSet<>();
     private final Map<String, Program> hosts = new LinkedHashMap<>();
     private final Map<String, Version> versions = new HashMap<>();
     private final List<Program> programs = new ArrayList<>();
     private final HttpClient http = HttpClient.newHttpClient();
 
-    CoordinationCluster(Path parent, String name, Class<?> hostMain, String... nodes)
-            throws IOException {
+    MixedCluster(Path parent, String name, Class<?> hostMain, String... nodes) throws IOException {
         this.directory = Files.createDirectory(parent.resolve(name));
         this.name = name;
         this.hostMain = hostMain;
@@ -61,28 +55,10 @@ final class CoordinationCluster implements AutoCloseable {
         settings.add(setting);
     }
 
-    /** Makes a node run {@code lockstep witness}, which needs release 0.4. */
+    /** Makes a node run {@code lockstep witness}. */
     void configureWitness(String witness) {
         witnesses.add(witness);
         configure(node -> "witnesses=" + witness);
-    }
-
-    /** Sends all peer and client connections through proxies, which need release 0.4. */
-    void verifyChecksums() throws IOException {
-        for (String node : ports.keySet()) {
-            proxies.put(
-                    node,
-                    new Proxies(
-                            new ChecksumProxy(ports.get(node).peer().address(), PeerFraming::new),
-                            new ChecksumProxy(
-                                    ports.get(node).client().address(), ClientFraming::new)));
-        }
-        configure(node -> "transport.bind-address=" + address(ports.get(node).peer()));
-        configure(node -> "client-server.advertise=" + address(advertised(node).client()));
-    }
-
-    Proxies proxies(String node) {
-        return proxies.get(node);
     }
 
     Path data(String node) {
@@ -94,25 +70,9 @@ final class CoordinationCluster implements AutoCloseable {
         for (String node : nodes) {
             startWithoutWaiting(version, node);
         }
-        openProxies();
         for (String node : nodes) {
-            awaitStarted(node);
             awaitReady(node);
         }
-    }
-
-    /** Starts a host that has only its own files to go by, until {@link #endIsolation}. */
-    void startIsolated(Version version, String node) throws IOException, InterruptedException {
-        for (Proxies each : proxies.values()) {
-            each.peer().stopListening(); // the other hosts keep their connections
-        }
-        startWithoutWaiting(version, node);
-        awaitStarted(node);
-    }
-
-    void endIsolation(String node) throws IOException, InterruptedException {
-        openProxies();
-        awaitReady(node);
     }
 
     void startWithoutWaiting(Version version, String node) throws IOException {
@@ -125,51 +85,26 @@ final class CoordinationCluster implements AutoCloseable {
                         : launch(version, node, hostMain.getName(), file));
     }
 
-    private void awaitStarted(String node) throws InterruptedException {
+    /** Waits until a started host has a leader and has caught up. */
+    void awaitReady(String node) throws InterruptedException {
         if (witnesses.contains(node)) {
             awaitOutput(node, "is running as a witness");
         } else {
             host(node).awaitReply();
         }
-    }
-
-    /** Ends an isolation without waiting for the host. */
-    void openProxies() throws IOException {
-        for (String node : proxies.keySet()) {
-            if (hosts.containsKey(node)) {
-                proxies(node).peer().listen();
-                proxies(node).client().listen();
-            }
-        }
-    }
-
-    private void awaitReady(String node) throws InterruptedException {
         poll(
                 () -> node + " is not ready:\n" + host(node).output(),
                 () -> get(node, "/ready").statusCode() == 200);
     }
 
-    void kill(String... nodes) throws IOException {
+    void kill(String... nodes) {
         for (String node : nodes) {
-            if (proxies.containsKey(node)) {
-                proxies(node).peer().stopListening();
-                proxies(node).client().stopListening();
-            }
             hosts.remove(node).close();
         }
     }
 
-    Program client(Version version) throws IOException {
-        return client(version, CoordinationClient.class);
-    }
-
     Program client(Version version, Class<?> main) throws IOException {
         return launch(version, "client", main.getName(), name, running(Ports::client));
-    }
-
-    /** Starts a client that the proxies know by its token. */
-    Program client(Version version, Class<?> main, String token) throws IOException {
-        return launch(version, token, main.getName(), name, running(Ports::client), token);
     }
 
     /** Starts a client that takes a configuration file, with the running hosts as its seeds. */
@@ -190,40 +125,31 @@ final class CoordinationCluster implements AutoCloseable {
         return versions.get(node);
     }
 
-    /** Returns the options with which {@code lockstep} reaches the running hosts. */
-    private List<String> endpoints() {
-        return List.of("--endpoints=" + running(Ports::admin), "--token-file=" + tokenFile());
-    }
-
-    /** Runs this version's {@code lockstep} command and requires it to succeed. */
-    void lockstep(String... arguments) {
-        List<String> words = new ArrayList<>(List.of(arguments));
-        words.addAll(endpoints());
-        words.add("--timeout=60s");
-        Version.lockstep(words);
-    }
-
-    /** Runs any version's {@code lockstep} command and requires it to succeed. */
-    void lockstep(Version version, String... arguments) throws IOException, InterruptedException {
-        if (version.equals(Version.current())) {
-            lockstep(arguments);
-            return;
+    /** Runs the current {@code lockstep} command and requires it to succeed. */
+    void lockstep(String... arguments) throws IOException, InterruptedException {
+        Program.Result result = lockstep(Version.current(), arguments);
+        // A transfer ends after one election timeout, which a stall of the disk can outlast.
+        if (result.output().contains("transfer was not confirmed")) {
+            result = lockstep(Version.current(), arguments);
         }
-        List<String> words = new ArrayList<>(endpoints());
-        words.addAll(List.of(arguments));
-        version.run(Version.COMMAND, words.toArray());
+        result.requireSuccess();
+    }
+
+    /** Runs a version's {@code lockstep} command against the running hosts. */
+    Program.Result lockstep(Version version, String... arguments)
+            throws IOException, InterruptedException {
+        List<String> words = new ArrayList<>(List.of(arguments));
+        words.add("--endpoints=" + running(Ports::admin));
+        words.addAll(List.of("--token-file=" + tokenFile(), "--timeout=60s"));
+        return version.lockstep(words);
     }
 
     /** Restores a backup set as this cluster's only node, and starts it. */
     void restore(Version version, Path set, String node) throws IOException, InterruptedException {
-        List<Object> words =
-                new ArrayList<>(List.of("restore", "--cluster=" + name, "--node=" + node, "--yes"));
-        words.add("--into=" + data(node));
-        try (Stream<Path> files = Files.list(set)) {
-            files.filter(file -> !file.getFileName().toString().startsWith("."))
-                    .forEach(words::add);
-        }
-        version.storageTool(words.toArray());
+        List<String> words =
+                new ArrayList<>(List.of("storage", "restore", set.toString(), "--yes"));
+        words.addAll(List.of("--cluster=" + name, "--node=" + node, "--into=" + data(node)));
+        version.lockstep(words).requireSuccess();
         start(version, node);
     }
 
@@ -242,12 +168,6 @@ final class CoordinationCluster implements AutoCloseable {
         poll(
                 () -> node + " did not install a snapshot of each group",
                 () -> installations(node).count() == groups);
-    }
-
-    void awaitInstalledSnapshot(String node, String group) throws InterruptedException {
-        poll(
-                () -> node + " did not install a snapshot of " + group,
-                () -> installations(node).anyMatch(line -> line.contains("\"" + group + "\"")));
     }
 
     /** Returns a line of metrics for each group of which this process has installed a snapshot. */
@@ -272,8 +192,10 @@ final class CoordinationCluster implements AutoCloseable {
     }
 
     /** Takes a snapshot of every group on every running host, which also compacts the log. */
-    void snapshot() {
-        hosts.keySet().forEach(node -> lockstep("snapshot", "--all-groups", "--node", node));
+    void snapshot() throws IOException, InterruptedException {
+        for (String node : hosts.keySet()) {
+            lockstep("snapshot", "--all-groups", "--node", node);
+        }
     }
 
     HttpResponse<String> get(String node, String path) throws InterruptedException {
@@ -287,16 +209,10 @@ final class CoordinationCluster implements AutoCloseable {
         }
     }
 
-    <T> T get(String node, String path, Class<T> type) throws InterruptedException {
-        HttpResponse<String> response = get(node, path);
-        assertThat(response.statusCode()).as("%s: %s", path, response.body()).isEqualTo(200);
-        return new Gson().fromJson(response.body(), type);
-    }
-
     private Path writeConfiguration(String node) throws IOException {
         String peers =
                 ports.keySet().stream()
-                        .map(each -> each + "=" + address(advertised(each).peer()))
+                        .map(each -> each + "=" + address(ports.get(each).peer()))
                         .collect(joining(","));
         List<String> lines =
                 new ArrayList<>(
@@ -328,17 +244,8 @@ final class CoordinationCluster implements AutoCloseable {
 
     private String running(Function<Ports, ReservedPort> kind) {
         return hosts.keySet().stream()
-                .map(node -> address(kind.apply(advertised(node))))
+                .map(node -> address(kind.apply(ports.get(node))))
                 .collect(joining(","));
-    }
-
-    /** Returns the ports at which others reach a node. */
-    private Ports advertised(String node) {
-        Ports own = ports.get(node);
-        Proxies front = proxies.get(node);
-        return front == null
-                ? own
-                : new Ports(front.peer().port(), front.client().port(), own.admin());
     }
 
     private static String address(ReservedPort port) {
@@ -348,10 +255,6 @@ final class CoordinationCluster implements AutoCloseable {
     @Override
     public void close() throws IOException {
         programs.forEach(Program::close);
-        for (Proxies each : proxies.values()) {
-            each.peer().close();
-            each.client().close();
-        }
         for (Ports each : ports.values()) {
             each.peer().close();
             each.client().close();
