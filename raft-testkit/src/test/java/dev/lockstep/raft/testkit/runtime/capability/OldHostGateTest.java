@@ -8,12 +8,8 @@ import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftException;
-import dev.lockstep.raft.spi.Command;
-import dev.lockstep.raft.spi.SnapshotSource;
-import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.testkit.machines.Sum;
 import dev.lockstep.raft.testkit.runtime.SimulatedHosts;
-import java.io.DataInputStream;
-import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -22,31 +18,6 @@ import org.junit.jupiter.api.Test;
 
 class OldHostGateTest {
     private final SimulatedHosts hosts = new SimulatedHosts();
-
-    private static final class Count implements StateMachine {
-        private long count;
-
-        @Override
-        public Payload apply(Command command) {
-            return Payload.of(++count);
-        }
-
-        @Override
-        public Payload query(Payload query) {
-            return Payload.of(count);
-        }
-
-        @Override
-        public SnapshotSource snapshot() {
-            long captured = count;
-            return out -> out.writeLong(captured);
-        }
-
-        @Override
-        public void restore(DataInputStream in) throws IOException {
-            count = in.readLong();
-        }
-    }
 
     private static Message asTooOld(Message message) {
         if (!(message instanceof AttributesReply reply)) {
@@ -59,11 +30,11 @@ class OldHostGateTest {
 
     private void start(String node, UnaryOperator<Message> rewrite) {
         hosts.rewriteMessages(rewrite);
-        hosts.start(node, new Count(), builder -> {});
+        hosts.start(node, new Sum(), builder -> {});
     }
 
     private long increment(String node) {
-        return hosts.await(hosts.on(node).propose(Payload.EMPTY)).asLong();
+        return hosts.await(hosts.on(node).propose(Payload.of(1L))).asLong();
     }
 
     private List<String> refusalsOn(String node) {
