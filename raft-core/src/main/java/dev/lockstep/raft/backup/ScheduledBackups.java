@@ -59,21 +59,13 @@ public final class ScheduledBackups implements HostExtension {
                         policy.directory(), policy.interval(), Duration.ZERO, null, null, null);
     }
 
-    /**
-     * Returns the groups in the last good set, or none if there is no such set. Does not block.
-     *
-     * @since 0.6
-     */
+    /** Returns the groups in the last good set, or none if there is no such set. Does not block. */
     public Set<GroupId> savedGroups() {
         BackupScheduler running = scheduler;
         return running == null ? Set.of() : running.savedGroups();
     }
 
-    /**
-     * Returns the groups that {@link Builder#except} leaves out.
-     *
-     * @since 0.6
-     */
+    /** Returns the groups that {@link Builder#except} leaves out. */
     public Set<GroupId> exceptedGroups() {
         return policy.except();
     }

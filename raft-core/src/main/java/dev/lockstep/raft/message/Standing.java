@@ -3,8 +3,6 @@ package dev.lockstep.raft.message;
 /**
  * What comparisons have shown about a replica's state since it opened, from the least trusted to
  * the most. If two replicas differ and there is no majority, the less trusted one stops answering.
- *
- * @since 0.6
  */
 public enum Standing {
     /** The state differs from that of the others, which agree. This outlasts a restart. */

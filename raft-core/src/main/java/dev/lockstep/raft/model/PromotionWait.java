@@ -1,10 +1,6 @@
 package dev.lockstep.raft.model;
 
-/**
- * Why a leader would not give a learner a vote now.
- *
- * @since 0.7
- */
+/** Why a leader would not give a learner a vote now. */
 public enum PromotionWait {
     /** The learner lacks entries, or does not respond. */
     CATCHING_UP("has not caught up with the log"),

@@ -52,8 +52,6 @@ public abstract sealed class RaftException extends RuntimeException implements C
      * Returns a copy for a blocking method to throw. It has the same class and properties, and the
      * stack trace of the calling thread. This exception stays as it is, because several calls may
      * share it.
-     *
-     * @since 0.9
      */
     public final RaftException withCurrentStack() {
         RaftException copy = copy();

@@ -13,7 +13,6 @@ import java.util.TreeMap;
  * @param hosts for each group, the nodes that have a replica other than a witness; both are sorted
  * @param silent the peers and members that did not list their groups, because they are unreachable.
  *     They may have further groups
- * @since 0.6
  */
 public record ClusterGroups(Map<GroupId, List<NodeId>> hosts, List<NodeId> silent) {
     /** Copies the collections. */

@@ -96,8 +96,6 @@ public interface GroupClient {
     /**
      * Returns a new session that opens and renews itself, for commands that must survive a
      * failover. This method neither fails nor contacts a host, so the result can be a field.
-     *
-     * @since 0.9
      */
     default RenewingSession<Payload, Payload> renewingSession() {
         return new RenewingSession<>(this, command -> command, response -> response);

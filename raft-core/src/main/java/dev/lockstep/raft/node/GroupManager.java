@@ -5,8 +5,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * A service that opens groups on a host and decides their members, as {@code raft-shards} does.
  * Attach it with {@link RaftHost#manage}. Its methods are called on any thread.
- *
- * @since 0.6
  */
 public interface GroupManager {
     /**

@@ -103,7 +103,6 @@ public abstract class HostOperations {
      * reply, so do not call it from a listener, a callback or a state machine.
      *
      * @throws InterruptedException if the thread is interrupted while it waits
-     * @since 0.6
      */
     public ClusterGroups clusterGroups() throws InterruptedException {
         GroupCensus.Result result = runtime.census().take();
@@ -329,11 +328,7 @@ public abstract class HostOperations {
                 .orElse(null);
     }
 
-    /**
-     * Returns the {@linkplain RaftHost#manage attached managers} of a type, sorted by name.
-     *
-     * @since 0.6
-     */
+    /** Returns the {@linkplain RaftHost#manage attached managers} of a type, sorted by name. */
     public <T extends GroupManager> List<T> managers(Class<T> type) {
         return managers.values().stream().filter(type::isInstance).map(type::cast).toList();
     }

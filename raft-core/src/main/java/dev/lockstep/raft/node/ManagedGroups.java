@@ -24,8 +24,6 @@ import java.util.function.Function;
  * and {@link RaftHost#balanceLeaders} ignore the groups that are opened here. A replica that loses
  * its leader stays ready for one election timeout. A manager that uses no other thread or clock
  * also runs in a simulated cluster. Thread-safe.
- *
- * @since 0.6
  */
 public final class ManagedGroups {
     private final RaftHost host;
@@ -80,8 +78,6 @@ public final class ManagedGroups {
     /**
      * Changes a membership like {@link RaftGroup#changeMembers}, but never promotes a learner whose
      * comparison is still running. The call then fails with {@link NotDone} at its timeout.
-     *
-     * @since 0.7
      */
     public CompletableFuture<Configuration> changeMembers(String group, MembershipChange change) {
         Objects.requireNonNull(change, "change");
@@ -99,8 +95,6 @@ public final class ManagedGroups {
 
     /**
      * Returns why the local replica cannot write or receive a snapshot, such as for lack of space.
-     *
-     * @since 0.7
      */
     public Optional<String> copyFailure(String group) {
         return Optional.ofNullable(host.runtime.groups().group(GroupId.of(group)))
@@ -110,8 +104,6 @@ public final class ManagedGroups {
     /**
      * Returns whether the local replica has failed a comparison, or is known to stand for a voter
      * that has lost its data.
-     *
-     * @since 0.7
      */
     public boolean needsRepair(String group) {
         GroupHandle handle = host.runtime.groups().group(GroupId.of(group));

@@ -151,7 +151,6 @@ public final class RaftHost extends HostOperations implements AutoCloseable {
      * @param machine a state machine in its initial state, used by this replica only
      * @return the group, immediately; requests wait until the replica knows a leader
      * @throws IllegalStateException if the group is already open or this host is closed
-     * @since 0.9
      */
     public RaftGroup openWithoutBootstrap(String group, StateMachine machine) {
         GroupId id = GroupId.of(group);
@@ -262,7 +261,6 @@ public final class RaftHost extends HostOperations implements AutoCloseable {
      * @param name identifies the manager, and is part of its thread's name
      * @throws IllegalStateException if the name is in use, this host is closed, or the cluster has
      *     {@linkplain HostSettings#witnesses listed witnesses}, which take part in every group
-     * @since 0.6
      */
     public ManagedGroups manage(String name, GroupManager manager) {
         if (!runtime.witnesses().listed().isEmpty()) {

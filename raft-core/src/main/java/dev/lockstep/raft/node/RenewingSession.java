@@ -18,7 +18,6 @@ import java.util.function.Function;
  *
  * @param <C> the type of commands
  * @param <R> the type of results
- * @since 0.9
  */
 public final class RenewingSession<C, R> implements AutoCloseable {
     private final SessionRenewal renewal;

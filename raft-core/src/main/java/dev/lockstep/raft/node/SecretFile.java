@@ -28,8 +28,6 @@ import org.slf4j.Logger;
  *
  * <p>A change takes effect when two successive polls read the same, so neither a write in progress
  * nor a mix of old and new files does. While a file is unusable, nothing is revoked.
- *
- * @since 0.6
  */
 public final class SecretFile {
     /** The time between calls of {@link #poll}. Clients read their token files as often. */

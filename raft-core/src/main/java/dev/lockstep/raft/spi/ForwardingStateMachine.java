@@ -56,8 +56,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The threading rules of {@link StateMachine} apply to the wrapper. Keep replicated state in the
  * delegate, because snapshots, hashes and comparisons cover only that.
- *
- * @since 0.6
  */
 public abstract class ForwardingStateMachine implements StateMachine, LazyResults, Closeable {
     private final StateMachine delegate;
@@ -199,8 +197,6 @@ public abstract class ForwardingStateMachine implements StateMachine, LazyResult
     /**
      * Forwards {@link DurableStateMachine#expectCommands}. A wrapper that changes the commands'
      * bytes changes them here too, or else the delegate reads nothing ahead.
-     *
-     * @since 0.9
      */
     public void expectCommands(Iterable<Payload> commands) {
         delegateAs(DurableStateMachine.class).expectCommands(commands);
@@ -231,11 +227,7 @@ public abstract class ForwardingStateMachine implements StateMachine, LazyResult
         return delegateAs(DurableStateMachine.class).storeReport();
     }
 
-    /**
-     * Forwards {@link DurableStateMachine#storeFindings}.
-     *
-     * @since 0.7
-     */
+    /** Forwards {@link DurableStateMachine#storeFindings}. */
     public List<HostFinding> storeFindings() {
         return delegateAs(DurableStateMachine.class).storeFindings();
     }

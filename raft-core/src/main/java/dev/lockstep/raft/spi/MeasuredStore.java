@@ -2,8 +2,6 @@ package dev.lockstep.raft.spi;
 
 /**
  * An optional interface of a {@link DurableStateMachine} whose store reports to the host's metrics.
- *
- * @since 0.6
  */
 public interface MeasuredStore {
     /**

@@ -150,8 +150,6 @@ public interface RaftMetrics {
     /**
      * Follows {@link #groupOpened} if the state machine is a {@link MeasuredStore}. Keep the view
      * only until {@link #groupClosed}.
-     *
-     * @since 0.6
      */
     default void storeAttached(GroupId group, StoreMetrics store) {}
 

@@ -6,8 +6,6 @@ import org.jspecify.annotations.Nullable;
  * Reports that data has a codec's {@linkplain DescribedFormat format}, but that the application's
  * code, such as a record's constructor, rejects the value. A codec throws it or makes it a cause.
  * The check of a store then does not attribute the failure to a change of the format.
- *
- * @since 0.7
  */
 public final class RejectedValueException extends IllegalArgumentException {
     private static final long serialVersionUID = 1;

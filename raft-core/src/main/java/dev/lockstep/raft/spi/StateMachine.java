@@ -152,8 +152,6 @@ public interface StateMachine {
      * <p><b>Never raise it because a command's effect or a stored encoding changes.</b> Replicas
      * would differ unnoticed. Let a command enable such a change, as "Changing an effect or an
      * encoding" in the manual's page on upgrading describes.
-     *
-     * @since 0.6
      */
     default OptionalLong stateHashVersion() {
         return OptionalLong.empty();

@@ -8,8 +8,6 @@ import java.nio.file.Path;
  * Signals that a {@link DurableStateMachine} lacks disk space, has lost nothing, and accepts the
  * same call again. The replica then waits for space instead of halting. Do not throw it if a failed
  * write or fsync has left the store's contents unknown.
- *
- * @since 0.6
  */
 public final class StoreFullException extends IOException {
     private static final long serialVersionUID = 1;

@@ -14,8 +14,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The defaults that read a record return a marker for one probe group, so that they are also
  * found behind wrappers and proxies. No method that writes is called.
- *
- * @since 0.8
  */
 @SuppressWarnings({"ReferenceEquality", "OptionalEquality"}) // the markers are unique objects
 public final class StoreGuarantees {

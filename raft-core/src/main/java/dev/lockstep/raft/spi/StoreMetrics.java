@@ -7,8 +7,6 @@ import java.util.OptionalLong;
  * The current figures of a {@link MeasuredStore}. Any thread may call these methods at any time, so
  * they must be fast and never wait for the store. A value is empty, which is the default, if the
  * store has no such figure, is not open or is closing.
- *
- * @since 0.6
  */
 public interface StoreMetrics {
     /** Returns the size of the state, including writes that are still in memory. */

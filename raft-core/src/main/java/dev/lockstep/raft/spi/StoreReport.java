@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
  *     null} if there is none
  * @param corruption the damage that has been found in the current data, or {@code null}. The host
  *     reports {@code STORE_CORRUPT}, and the replica leads only if no other can
- * @since 0.6
  */
 public record StoreReport(@Nullable Path directory, @Nullable String corruption) {
     /** Reports nothing. */

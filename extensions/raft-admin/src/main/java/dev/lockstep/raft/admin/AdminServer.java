@@ -383,7 +383,6 @@ public final class AdminServer implements HostExtension, AutoCloseable {
          * the file as {@link SecretFile} describes, unless it is a pipe.
          *
          * @throws IOException if the file cannot be read now
-         * @since 0.6
          */
         public Builder tokenFile(Path file) throws IOException {
             token = tokenIn(TextFile.readSecret(file));

@@ -176,8 +176,6 @@ public final class RaftClient implements AutoCloseable {
          * TlsMigration#DIAL_PLAINTEXT}, the client uses TLS for an address once a host there
          * refuses plaintext, so it needs no further restart. Once TLS has worked at an address, the
          * client never uses plaintext there again.
-         *
-         * @since 0.9
          */
         public Builder tlsMigration(TlsMigration step) {
             migration = Objects.requireNonNull(step, "step");

@@ -127,7 +127,6 @@ public final class ConfigLoader {
      * being empty: loading fails instead, unless a {@code plaintext} key asks for no TLS.
      *
      * @param source the values' origin in error messages
-     * @since 0.6
      */
     public ConfigLoader arguments(Map<String, ?> values, String source) {
         int position = Objects.equals(source, argumentSource) ? sources : sources + 1;

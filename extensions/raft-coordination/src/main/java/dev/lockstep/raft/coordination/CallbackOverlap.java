@@ -4,8 +4,6 @@ package dev.lockstep.raft.coordination;
  * Says when the other callbacks of a {@link Coordination} continue on another thread while one has
  * not returned. They always do while it waits for a future of its client, which would otherwise
  * deadlock. Each watch, observer and candidate gets its own callbacks one at a time and in order.
- *
- * @since 0.6
  */
 public enum CallbackOverlap {
     /** In no other case. A callback that blocks stops all others. */

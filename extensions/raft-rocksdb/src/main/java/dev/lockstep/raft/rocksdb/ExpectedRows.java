@@ -6,8 +6,6 @@ import java.util.List;
 
 /**
  * Collects the keys that {@link RocksStateMachine#expectRows} names. Valid only during that call.
- *
- * @since 0.9
  */
 public final class ExpectedRows {
     final List<byte[]> keys = new ArrayList<>();

@@ -7,8 +7,6 @@ import java.util.TreeMap;
 /**
  * The settings of a {@link RocksStateMachine}'s store. Immutable. They are local, and may differ
  * between hosts and between starts.
- *
- * @since 0.6
  */
 public final class RocksSettings {
     private static final RocksSettings DEFAULTS =

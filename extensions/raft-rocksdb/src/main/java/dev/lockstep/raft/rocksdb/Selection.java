@@ -9,7 +9,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <K> the type of keys
  * @param <V> the type of values
- * @since 0.6
  */
 public final class Selection<K, V> {
     private final Table<K, V> table;

@@ -74,7 +74,6 @@ public final class Table<K, V> {
      *
      * @throws IllegalArgumentException if a component has another type, or the record's module does
      *     not give this one access to it
-     * @since 0.6
      */
     public static <K extends Record> Codec<K> keyOf(Class<K> type) {
         return new KeyCodec<>(type);
@@ -87,7 +86,6 @@ public final class Table<K, V> {
      *
      * @throws IllegalArgumentException if the keys are not composite, there are too many values, or
      *     one is null or not of its component's type. Integers of any width are accepted
-     * @since 0.6
      */
     public Selection<K, V> where(Object... leading) {
         if (leading == null) {

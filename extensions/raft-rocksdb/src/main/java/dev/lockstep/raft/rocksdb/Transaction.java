@@ -38,8 +38,6 @@ public final class Transaction extends ReadView {
      * <p>Roll back only for a reason that every replica sees, such as a broken rule. An exception
      * that escapes the command still halts the replica, and so does a failure of the store, even if
      * the command catches it.
-     *
-     * @since 0.7
      */
     public void rollback() {
         checkValid();

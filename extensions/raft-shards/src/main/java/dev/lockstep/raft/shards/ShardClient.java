@@ -22,8 +22,6 @@ import java.util.stream.IntStream;
  *
  * <p>A call concerns one shard, and has the guarantees of {@link GroupClient}. Calls to different
  * shards have no order.
- *
- * @since 0.6
  */
 public sealed class ShardClient permits Shards {
     private static final Codec<Payload> BYTES = Codec.of(value -> value, payload -> payload);

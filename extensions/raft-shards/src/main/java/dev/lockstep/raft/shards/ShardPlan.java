@@ -12,7 +12,6 @@ import java.util.TreeMap;
  * @param replicas the number of replicas that each listed host will hold, sorted by host
  * @param leaders the number of shards that each listed host should lead, sorted by host
  * @param changes the shards whose voters will change, by number
- * @since 0.6
  */
 public record ShardPlan(
         Map<NodeId, Integer> replicas, Map<NodeId, Integer> leaders, List<Change> changes) {

@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <C> the type of commands
  * @param <R> the type of results
- * @since 0.6
  */
 public final class ShardSession<C, R> implements AutoCloseable {
     private final ShardClient shards;

@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  * @param shards the shards, by number
  * @param directory the directory's own group, whose number is -1
  * @param moves the groups that are not as they should be, each with the reason
- * @since 0.6
  */
 public record ShardStatus(
         String name,
@@ -110,7 +109,6 @@ public record ShardStatus(
      * @param to the receiving host
      * @param transferredBytes the bytes that the host has stored
      * @param totalBytes the size of the snapshot
-     * @since 0.7
      */
     public record Copy(
             int shard, String group, NodeId to, long transferredBytes, long totalBytes) {}

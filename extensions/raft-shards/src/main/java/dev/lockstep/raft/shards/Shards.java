@@ -32,8 +32,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A further group, the directory, stores where the shards should be. Shards serve without it.
  * The futures of this class complete on the host's threads, which dependent stages must not block.
- *
- * @since 0.6
  */
 public final class Shards extends ShardClient {
     private final Controller controller;
@@ -93,8 +91,6 @@ public final class Shards extends ShardClient {
     /**
      * Returns the snapshots that the connected hosts are receiving for moves. A replica that
      * catches up from the log is not listed. Sends no message.
-     *
-     * @since 0.7
      */
     public List<ShardStatus.Copy> copies() {
         return controller.copies();

@@ -14,7 +14,6 @@ import java.util.concurrent.CompletableFuture;
  * @param <C> the type of commands
  * @param <Q> the type of queries
  * @param <R> the type of the results of both
- * @since 0.6
  */
 public final class TypedShards<C, Q, R> {
     private final ShardClient shards;

@@ -5,8 +5,6 @@ import dev.lockstep.raft.shards.Shards;
 /**
  * Finds the sets that this member has started, one for each {@code Shards.Builder} bean. With only
  * one such bean, inject {@link Shards} instead. Thread-safe.
- *
- * @since 0.6
  */
 @FunctionalInterface
 public interface ShardSets {

@@ -8,8 +8,6 @@ import java.nio.file.Path;
  *
  * <p>The directories are in {@code lockstep.stores.directory}. With {@code lockstep.temporary},
  * they are new in each application context, and are deleted when it closes.
- *
- * @since 0.6
  */
 @FunctionalInterface
 public interface StoreDirectories {

@@ -32,8 +32,6 @@ public interface Application {
     /**
      * Returns those of the nodes that should be running now. The harness starts, awaits and
      * compares only these, so that a nemesis can add and retire nodes. Default: all.
-     *
-     * @since 0.6
      */
     default List<String> nodesInService(List<String> nodes) {
         return nodes;

@@ -94,7 +94,6 @@ public final class Episode {
      *
      * @param goal what the action waits for, to complete the words "gave up waiting for"
      * @throws RecoveryException if the recovery timeout passes, or a node exits unexpectedly
-     * @since 0.6
      */
     public void retry(String goal, Action action) throws InterruptedException {
         recovery.await(

@@ -20,8 +20,6 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * Runs and inspects {@link ShardsServer} as local processes. An instance serves one run, because it
  * tracks which nodes are in service.
- *
- * @since 0.6
  */
 public final class ShardsApplication implements Application {
     /** The number of nodes that a run needs. Three of them start. */

@@ -22,11 +22,7 @@ import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
-/**
- * A node that serves the standard workloads from RocksDB shards, wherever they are.
- *
- * @since 0.6
- */
+/** A node that serves the standard workloads from RocksDB shards, wherever they are. */
 public final class ShardsServer {
     static final String SET = "workloads";
     static final int COUNT = 24;

@@ -214,7 +214,6 @@ public final class RaftCluster implements AutoCloseable {
      * ShardSession} continues on another replica.
      *
      * @throws NotDone if no running node has the group open
-     * @since 0.6
      */
     public RaftGroup client(String group) {
         return hosts.values().stream()

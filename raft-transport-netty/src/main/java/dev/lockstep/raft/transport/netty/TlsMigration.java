@@ -3,8 +3,6 @@ package dev.lockstep.raft.transport.netty;
 /**
  * The two steps between plaintext and TLS. In both, a port accepts either protocol. Take every host
  * and client through one step before any starts the next.
- *
- * @since 0.9
  */
 public enum TlsMigration {
     /** The first step: hosts accept TLS, but still dial in plaintext. */

@@ -8,7 +8,6 @@ import java.util.List;
  * @param node the node that responded
  * @param waits the learners. One that only lags is listed if it is joining as a voter, or if one
  *     group was selected
- * @since 0.7
  */
 public record Promotions(String node, List<Wait> waits) {
     /** The route that serves the waits. The parameter {@code group} selects one group. */

@@ -5,6 +5,5 @@ package dev.lockstep.raft.admin.api;
  *
  * @param group the group's name
  * @param revision the key's new {@code modRevision}, as a decimal string
- * @since 0.9
  */
 public record PutKeyResult(String group, String revision) {}

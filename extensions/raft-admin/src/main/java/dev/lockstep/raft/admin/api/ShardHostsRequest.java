@@ -9,7 +9,6 @@ import org.jspecify.annotations.Nullable;
  * @param set the set's name; optional if the node runs exactly one
  * @param hosts the whole new list
  * @param dryRun whether to return the plan and change nothing
- * @since 0.6
  */
 public record ShardHostsRequest(@Nullable String set, List<String> hosts, boolean dryRun) {
     /** The route that takes the request. */

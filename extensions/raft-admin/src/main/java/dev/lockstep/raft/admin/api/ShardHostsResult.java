@@ -15,7 +15,6 @@ import java.util.Map;
  * @param leaders the number of shards that each listed host should lead
  * @param copies the number of replicas that will be copied to another host
  * @param changes the shards whose voters will change
- * @since 0.6
  */
 public record ShardHostsResult(
         String set,

@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
  * @param shards the shards, by number
  * @param directory the directory's group, whose number is -1
  * @param moves the groups that are not as they should be
- * @since 0.6
  */
 public record ShardSetInfo(
         String name,

@@ -7,7 +7,6 @@ import java.util.List;
  *
  * @param node the node that responded
  * @param sets the sets, sorted by name
- * @since 0.6
  */
 public record ShardSets(String node, List<ShardSetInfo> sets) {
     /** The route that serves the sets. */

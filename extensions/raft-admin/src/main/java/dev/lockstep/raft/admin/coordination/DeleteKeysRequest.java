@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
  * @param after the {@code next} of the previous result for this prefix
  * @param endedBefore an ISO-8601 instant. Only keys whose value is an instant before both this and
  *     the node's clock are deleted, such as ShedLock's ended locks
- * @since 0.7
  */
 public record DeleteKeysRequest(
         @Nullable String group,

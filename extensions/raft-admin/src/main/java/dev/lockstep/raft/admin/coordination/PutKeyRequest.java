@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
  * @param encoding {@code text}, which is the default, or {@code base64}
  * @param revision refuses the request if the key has another {@code modRevision}. A key that does
  *     not exist has 0
- * @since 0.9
  */
 public record PutKeyRequest(
         @Nullable String group,

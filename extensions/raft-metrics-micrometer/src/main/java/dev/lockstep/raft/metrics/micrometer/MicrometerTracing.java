@@ -79,7 +79,6 @@ public final class MicrometerTracing implements CallTracer {
      * starts there get no span from any tracer of this class.
      *
      * @return the result of {@code calls}
-     * @since 0.6
      */
     public static <T, E extends Throwable> T untraced(Observation.CheckedCallable<T, E> calls)
             throws E {
