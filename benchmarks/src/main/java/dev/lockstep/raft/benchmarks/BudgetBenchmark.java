@@ -108,7 +108,8 @@ public final class BudgetBenchmark {
             sizesMb = Stream.of(value.split(",", -1)).distinct().toList();
         } else if (argument.matches("--stores=[1-9]\\d?")) {
             stores = value;
-        } else if (Files.isDirectory(module(argument, "raft-rocksdb"))) {
+        } else if (Files.isDirectory(
+                releases.resolve(argument).resolve("extensions/raft-rocksdb"))) {
             if (!versions.contains(argument)) {
                 versions.add(argument);
             }
@@ -192,20 +193,18 @@ public final class BudgetBenchmark {
         return new ChildJvm(home, flags, classPath(version), worker, arguments);
     }
 
-    /** Returns a module's folder in a commit. Up to 0.8, all are in the root. */
-    private Path module(String commit, String name) {
-        Path extension = releases.resolve(commit).resolve("extensions").resolve(name);
-        return Files.isDirectory(extension) ? extension : releases.resolve(commit).resolve(name);
-    }
-
     private String classPath(String version) {
         String own = ChildJvm.ownClassPath();
         if (version.equals(CURRENT)) {
             return own;
         }
         Stream<String> modules =
-                Stream.of("raft-core", "raft-rocksdb")
-                        .map(name -> module(version, name).resolve("target/classes"))
+                Stream.of("raft-core", "extensions/raft-rocksdb")
+                        .map(
+                                name ->
+                                        releases.resolve(version)
+                                                .resolve(name)
+                                                .resolve("target/classes"))
                         .map(path -> path.toAbsolutePath().toString());
         Stream<String> libraries =
                 Stream.of(own.split(File.pathSeparator, -1))

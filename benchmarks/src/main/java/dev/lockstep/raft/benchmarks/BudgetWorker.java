@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
-/** The stores of a {@link BudgetCase}, in the working directory. Uses only the API of 0.5. */
+/** The stores of a {@link BudgetCase}, in the working directory. */
 public final class BudgetWorker {
     private static final int BATCH = 250;
     private static final int SAMPLE_MILLIS = 5;

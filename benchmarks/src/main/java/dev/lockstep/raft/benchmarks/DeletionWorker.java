@@ -25,8 +25,7 @@ import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 
 /**
- * Runs a {@link DeletionLoad} on stores in the working directory, each on its own thread. Uses only
- * the API of 0.6.
+ * Runs a {@link DeletionLoad} on stores in the working directory, each on its own thread.
  *
  * <p>The store is synced after every 16 MB of values, four times as often as by default, because a
  * rule that compacts at each flush costs more with small flushes. After a sync, the load waits for

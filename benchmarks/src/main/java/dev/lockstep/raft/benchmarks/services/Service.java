@@ -7,7 +7,7 @@ import dev.lockstep.raft.spi.StateMachine;
 import java.nio.file.Path;
 import java.util.List;
 
-/** An application that the benchmark runs. It may use only the API of release 0.5. */
+/** An application that the benchmark runs. It may use only the API of the latest release. */
 interface Service {
     List<String> NAMES = List.of("queue", "json", "locks");
 

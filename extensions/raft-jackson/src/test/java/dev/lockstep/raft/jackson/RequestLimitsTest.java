@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.junit.jupiter.api.Test;
 
-/** A host refuses the requests that are costly, and that versions before 0.7 cannot decode. */
+/** A host refuses the requests that are costly to decode. */
 class RequestLimitsTest {
     record Pay(BigDecimal amount, List<Pay> more) {}
 

@@ -60,7 +60,7 @@ public final class SimulatedClient {
         return future.join();
     }
 
-    /** Refuses the matching commands of sessions, as an older host or an authorizer would. */
+    /** Refuses the matching commands of sessions, as an authorizer would. */
     public void refuse(Predicate<Payload> commands) {
         link.refused = commands;
     }

@@ -331,7 +331,6 @@ class PromotionSimulationTest {
         assertThat(cluster.nodes()).allMatch(node -> group.on(node).status().fault() == null);
     }
 
-    /** A voter before 0.8 would halt at that comparison. */
     @Test
     void learnerWhoseHashThrowsCausesNoComparison() {
         hash = Hash.PLAIN;
@@ -580,7 +579,10 @@ class PromotionSimulationTest {
                         builder.peers("n1=n1:1", "n2=n2:1", "n3=n3:1", "n4=n4:1").options(OPTIONS));
     }
 
-    /** Starts three voters with a snapshot, of which n1 leads and n2 runs an earlier version. */
+    /**
+     * Starts three voters with a snapshot, of which n1 leads and n2's transport drops optional
+     * content.
+     */
     private SimulatedHosts startMixedVersions() {
         SimulatedHosts hosts = new SimulatedHosts();
         sleeper = hosts.sleeper();

@@ -58,7 +58,7 @@ final class LockstepAdapter implements Adapter {
             StoreMode store = config.store();
             StateMachine machine =
                     store != null
-                            ? LockstepStore.create(config.directory(name), counter, store)
+                            ? new LockstepStore(config.directory(name), counter, store)
                             : new CounterMachine(counter);
             groups.add(host.open(name, machine));
         }

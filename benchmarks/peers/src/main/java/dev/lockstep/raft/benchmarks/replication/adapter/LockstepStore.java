@@ -7,23 +7,26 @@ import dev.lockstep.raft.rocksdb.RocksMemory;
 import dev.lockstep.raft.rocksdb.RocksSettings;
 import dev.lockstep.raft.rocksdb.RocksStateMachine;
 import dev.lockstep.raft.rocksdb.Transaction;
-import dev.lockstep.raft.spi.StateMachine;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Objects;
 
 /** Puts each command into {@code raft-rocksdb}. */
-class LockstepStore extends RocksStateMachine<Payload, Payload, Payload> {
+final class LockstepStore extends RocksStateMachine<Payload, Payload, Payload> {
     /** What {@link JRaftStore} has when it reads: its cache, and two write buffers of 64 MiB. */
     private static final long PEER_MEMORY_BYTES = (256L + 2 * 64) << 20;
 
     private final Counter counter;
     private final boolean readsOldValue;
 
-    private LockstepStore(Path directory, Counter counter, StoreMode mode) {
-        super(RAW, directory, memory(mode));
+    /** The row hash reads the old value too. */
+    private final boolean readsRows;
+
+    LockstepStore(Path directory, Counter counter, StoreMode mode) {
+        super(RAW, directory, settings(mode).withMemory(memory(mode)));
         this.counter = counter;
         readsOldValue = mode.reads();
+        readsRows = mode != StoreMode.UNHASHED;
     }
 
     private static RocksMemory memory(StoreMode mode) {
@@ -36,42 +39,17 @@ class LockstepStore extends RocksStateMachine<Payload, Payload, Payload> {
         };
     }
 
-    /** Lockstep 0.5 has no settings, and never runs this. */
-    private LockstepStore(Path directory, Counter counter, StoreMode mode, RocksSettings settings) {
-        super(RAW, directory, settings.withMemory(memory(mode)));
-        this.counter = counter;
-        readsOldValue = mode.reads();
+    private static RocksSettings settings(StoreMode mode) {
+        return switch (mode) {
+            case UNHASHED -> RocksSettings.defaults().withoutRowHash();
+            case WHOLE -> RocksSettings.defaults().withOption("partition_filters", "false");
+            default -> RocksSettings.defaults();
+        };
     }
 
-    /** Hides this class from the caller, which also runs on releases without the module. */
-    static StateMachine create(Path directory, Counter counter, StoreMode mode) {
-        if (mode == StoreMode.UNHASHED) {
-            return new LockstepStore(
-                    directory, counter, mode, RocksSettings.defaults().withoutRowHash());
-        }
-        return RocksStateMachine.class.getResource("ExpectedRows.class") == null
-                ? new LockstepStore(directory, counter, mode)
-                : Hinting.createHinting(directory, counter, mode);
-    }
-
-    /** Names its rows, which releases before 0.9 cannot. */
-    private static final class Hinting extends LockstepStore {
-        private Hinting(Path directory, Counter counter, StoreMode mode) {
-            super(directory, counter, mode, settings(mode));
-        }
-
-        private static RocksSettings settings(StoreMode mode) {
-            return mode == StoreMode.WHOLE
-                    ? RocksSettings.defaults().withOption("partition_filters", "false")
-                    : RocksSettings.defaults();
-        }
-
-        static LockstepStore createHinting(Path directory, Counter counter, StoreMode mode) {
-            return new Hinting(directory, counter, mode);
-        }
-
-        @Override
-        protected void expectRows(Payload command, ExpectedRows rows) {
+    @Override
+    protected void expectRows(Payload command, ExpectedRows rows) {
+        if (readsRows) {
             rows.add(Payload.wrap(StoreKeys.of(command.asByteBuffer())));
         }
     }
