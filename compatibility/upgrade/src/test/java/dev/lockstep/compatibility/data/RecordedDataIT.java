@@ -109,7 +109,8 @@ class RecordedDataIT {
                             "--into",
                             host.resolve("raft").toString()));
             if (isBank) {
-                words.add("--keep-voters");
+                // By default, a backup without a snapshot is padded with a million entries.
+                words.addAll(List.of("--keep-voters", "--index-floor=0"));
                 Files.writeString(host.resolve("cluster"), cluster);
             }
             if (Files.exists(backups.resolve("backup-set.manifest"))) {
