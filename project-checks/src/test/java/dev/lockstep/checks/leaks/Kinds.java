@@ -24,7 +24,6 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.node.Backup;
 import dev.lockstep.raft.node.BackupSet;
-import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
@@ -72,7 +71,6 @@ import java.util.function.Function;
 /** Everything in the public API that can be closed, cancelled or left to time out. */
 final class Kinds {
     private static final Duration LONG = Duration.ofMinutes(10);
-    private static final Codec<Payload> RAW = Codec.of(payload -> payload, payload -> payload);
 
     /** An index that no group reaches. */
     private static final long FAR = Long.MAX_VALUE / 2;
