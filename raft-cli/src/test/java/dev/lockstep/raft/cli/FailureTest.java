@@ -7,6 +7,7 @@ import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
+import dev.lockstep.raft.cli.console.Exit;
 import dev.lockstep.raft.transport.netty.tls.PemContext;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -101,6 +102,18 @@ class FailureTest {
     private Path writeLongAgo(String token) throws IOException {
         Path file = Files.writeString(directory.resolve("token"), token);
         return Files.setLastModifiedTime(file, FileTime.fromMillis(0));
+    }
+
+    @Test
+    void nodeThatIsTooOldToReportFindingsIsRefusedWithTheWayToUpgrade() throws IOException {
+        String endpoint =
+                serve(
+                        reply(
+                                200,
+                                "{'groups':1,'nodes':[{'node':'n1','voterIn':1,'info':{'leading':1}}]}"));
+        for (String command : List.of("status -e", "doctor -e")) {
+            run(command, endpoint).fails(Exit.REFUSED.code, "Upgrade all hosts to 0.10 first");
+        }
     }
 
     @Test
