@@ -33,7 +33,7 @@ class FrozenTextTest {
                     """
                     waits for its state to be compared with the voters' | ChangeRefusal
                     is already a member                  | ChangeRefusal
-                    the command is held back             | ReplyFields FailureFormat
+                    the command is held back             | ReplyFields
                     connected with boot                  | HostIdentity
                     , but runs on a copy                 | TakeoverCheck
                     group's quota for                    | QuotaPool LockstepLockProvider

@@ -30,6 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the command against scripted endpoints. */
 class FailureTest {
     private static final String DRAINED = "{'node':'n1','draining':true,'failures':{}}";
+    private static final String NO_FINDINGS = "{'findings':[]}";
+
     private final List<HttpServer> servers = new ArrayList<>();
     private final List<String> posts = new CopyOnWriteArrayList<>();
     @TempDir Path directory;
@@ -106,11 +108,7 @@ class FailureTest {
 
     @Test
     void nodeThatIsTooOldToReportFindingsIsRefusedWithTheWayToUpgrade() throws IOException {
-        String endpoint =
-                serve(
-                        reply(
-                                200,
-                                "{'groups':1,'nodes':[{'node':'n1','voterIn':1,'info':{'leading':1}}]}"));
+        String endpoint = serveOneOfTwoGroups("{}");
         for (String command : List.of("status -e", "doctor -e")) {
             run(command, endpoint).fails(Exit.REFUSED.code, "Upgrade all hosts to 0.10 first");
         }
@@ -153,27 +151,27 @@ class FailureTest {
 
     @Test
     void backupOfAllGroupsOmitsNone() throws IOException {
-        run("backup --all-groups -e", serveOneOfTwoGroups(), directory)
+        run("backup --all-groups -e", serveOneOfTwoGroups(NO_FINDINGS), directory)
                 .fails(3, "no replica responds for 1 group");
     }
 
     @Test
     void changeThatWouldSkipEveryGroupIsRefused() throws IOException {
-        String endpoint = serveOneOfTwoGroups();
+        String endpoint = serveOneOfTwoGroups(NO_FINDINGS);
         for (String change : List.of("promote typo", "replace typo", "replace typo n5")) {
             run("members " + change + " --all-groups -e", endpoint)
                     .fails(3, "typo is not a member of any group");
         }
     }
 
-    private String serveOneOfTwoGroups() throws IOException {
+    private String serveOneOfTwoGroups(String info) throws IOException {
         HttpServer server =
                 HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         servers.add(server);
         server.createContext("/v1/node", reply(200, "{'node':'n1','cluster':'c'}"));
         server.createContext(
                 "/v1/cluster",
-                reply(200, "{'groups':2,'nodes':[{'node':'n1','voterIn':1,'info':{}}]}"));
+                reply(200, "{'groups':2,'nodes':[{'node':'n1','voterIn':1,'info':" + info + "}]}"));
         server.createContext("/v1/groups", reply(200, "{'total':1,'groups':[{'group':'a'}]}"));
         server.start();
         return "localhost:" + server.getAddress().getPort();
