@@ -66,6 +66,7 @@ final class MutantProcess {
                         "-ea",
                         "-Xmx1g",
                         "-XX:+UseSerialGC",
+                        "-Dio.netty.leakDetection.level=paranoid", // LeakChecked requires it
                         "-Dlogback.configurationFile=" + root.resolve(".mvn/logback-test.xml")));
     }
 
