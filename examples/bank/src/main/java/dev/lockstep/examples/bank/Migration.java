@@ -29,6 +29,10 @@ import org.rocksdb.RocksIterator;
 final class Migration {
     private static final String NOTES = "~note/";
 
+    // These directories get deleted, so their names must not be those of an operator's copy.
+    static final String SOURCE_SUFFIX = ".lockstep-conversion-source";
+    static final String TARGET_SUFFIX = ".lockstep-conversion-target";
+
     private interface RowSource {
         void copyTo(RocksDB target) throws IOException, RocksDBException;
     }
@@ -54,8 +58,8 @@ final class Migration {
      * read, and is deleted after the complete new one has taken its name.
      */
     static void convertStore(Path store) throws IOException {
-        Path old = store.resolveSibling(store.getFileName() + ".old");
-        Path scratch = store.resolveSibling(store.getFileName() + ".new");
+        Path old = store.resolveSibling(store.getFileName() + SOURCE_SUFFIX);
+        Path scratch = store.resolveSibling(store.getFileName() + TARGET_SUFFIX);
         if (isOldStore(store)) {
             move(store, old);
         }

@@ -39,11 +39,12 @@ class MigrationTest {
         Path store = writeOldStore("shard-1", true);
         assertThat(Migration.clusterOf(host)).isEqualTo("bank");
         if (crash == Crash.WHILE_COPYING) {
-            Files.move(store, host.resolve("shard-1.old"));
-            Files.createDirectories(host.resolve("shard-1.new/store/db-1"));
+            Files.move(store, host.resolve("shard-1" + Migration.SOURCE_SUFFIX));
+            Files.createDirectories(
+                    host.resolve("shard-1" + Migration.TARGET_SUFFIX + "/store/db-1"));
         } else if (crash == Crash.WHILE_DELETING) {
             Migration.convertStore(store);
-            writeOldStore("shard-1.old", false);
+            writeOldStore("shard-1" + Migration.SOURCE_SUFFIX, false);
         }
 
         Migration.convertStore(store);
@@ -51,6 +52,19 @@ class MigrationTest {
         assertContents(store, List.of(NOTE), new Account(5, 0, 0));
         assertThat(host.toFile().list()).containsExactlyInAnyOrder("cluster", "shard-1");
         assertThat(Migration.clusterOf(host)).isEqualTo("bank");
+    }
+
+    @Test
+    void copiesThatAnOperatorHasSetAsideStay() throws Exception {
+        List<String> names = List.of("shard-1", "shard-1.old", "shard-1.new", "shard-2.old");
+        for (String name : names) {
+            writeOldStore(name, true);
+        }
+
+        Migration.convertStore(host.resolve("shard-1"));
+        Migration.convertStore(host.resolve("shard-2"));
+
+        assertThat(host.toFile().list()).containsExactlyInAnyOrderElementsOf(names);
     }
 
     @Test
