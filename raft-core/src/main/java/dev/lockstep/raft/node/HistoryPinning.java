@@ -1,6 +1,8 @@
 package dev.lockstep.raft.node;
 
 import dev.lockstep.raft.model.HistoryChanged;
+import java.util.Optional;
+import java.util.UUID;
 
 /**
  * Implemented by a {@link GroupClient} that can outlive a {@linkplain GroupClient#history history}
@@ -14,6 +16,12 @@ public interface HistoryPinning {
      * {@link HistoryChanged}.
      */
     GroupClient pinned();
+
+    /**
+     * Returns the history as {@link GroupClient#history} does. A wrapper must forward it, also in
+     * its pinned view, or a lease of a former history would pass for one of the current.
+     */
+    Optional<UUID> history();
 
     /** Returns a {@linkplain #pinned pinned} view of a group, or the group if it has none. */
     static GroupClient pin(GroupClient group) {
