@@ -171,7 +171,12 @@ class FailureTest {
         server.createContext("/v1/node", reply(200, "{'node':'n1','cluster':'c'}"));
         server.createContext(
                 "/v1/cluster",
-                reply(200, "{'groups':2,'nodes':[{'node':'n1','voterIn':1,'info':" + info + "}]}"));
+                reply(
+                        200,
+                        "{'groups':2,'unaskedNodes':[],'unreportedGroups':[],"
+                                + "'nodes':[{'node':'n1','voterIn':1,'info':"
+                                + info
+                                + "}]}"));
         server.createContext("/v1/groups", reply(200, "{'total':1,'groups':[{'group':'a'}]}"));
         server.start();
         return "localhost:" + server.getAddress().getPort();
