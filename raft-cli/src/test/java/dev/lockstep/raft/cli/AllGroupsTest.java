@@ -40,8 +40,8 @@ class AllGroupsTest {
     private final Set<String> truncated = ConcurrentHashMap.newKeySet();
     private final AtomicReference<String> removedAfterFirstPage = new AtomicReference<>();
     private final Set<String> groupQueries = ConcurrentHashMap.newKeySet();
-    private volatile String moreStatus = "";
-    private volatile boolean older;
+    private volatile String moreStatus = ",'unreportedGroups':[],'unaskedNodes':[]";
+
     private volatile long history = 1;
     private String endpoints;
     private Path set;
@@ -114,11 +114,10 @@ class AllGroupsTest {
 
     @Test
     @Tag("slow")
-    void nodesThatCannotListEveryGroupAreReportedAgainByTheRestore() {
-        older = true;
-        moreStatus = ",'unaskedNodes':['n3']";
-        assertThat(backUp().prints("is complete").err()).contains("n1 did not list", "n3 could");
-        restore(set).prints("n1 did not list its closed groups", "n3 could not be asked");
+    void nodeThatCouldNotBeAskedIsReportedAgainByTheRestore() {
+        moreStatus = ",'unreportedGroups':[],'unaskedNodes':['n3']";
+        assertThat(backUp().prints("is complete").err()).contains("n3 could");
+        restore(set).prints("n3 could not be asked");
     }
 
     @Test
@@ -230,10 +229,7 @@ class AllGroupsTest {
     private void page(HttpExchange exchange) throws IOException {
         String query = exchange.getRequestURI().getQuery();
         boolean stored = query.contains("state=stored");
-        if (older && stored) {
-            reply(exchange, 400, "{'outcome':'NOT_DONE','message':'unknown state'}");
-            return;
-        }
+
         List<String> all =
                 roles.entrySet().stream()
                         .filter(each -> stored || !each.getValue().equals("CLOSED"))

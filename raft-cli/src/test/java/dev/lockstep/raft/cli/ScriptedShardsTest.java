@@ -27,7 +27,10 @@ class ScriptedShardsTest {
     void start() throws IOException {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         serve("/v1/node", () -> "{'node':'n1','cluster':'c'}");
-        serve("/v1/cluster", () -> "{'groups':2,'nodes':[{'node':'n1','state':'UP'}]}");
+        serve(
+                "/v1/cluster",
+                () ->
+                        "{'groups':2,'nodes':[{'node':'n1','state':'UP'}],'unreportedGroups':[],'unaskedNodes':[]}");
         serve("/v1/groups", () -> "{'total':2,'groups':[{'group':'other'},{'group':'s-0-of-1'}]}");
         serve(
                 "/v1/group",

@@ -103,7 +103,7 @@ class ConfiguredHostTest {
             assertThat(host.zone(host.identity().node())).contains("eu-west-1a");
         }
         assertThatThrownBy(() -> builder(Map.of("zone", "eu west")))
-                .hasMessageContainingAll("zone", "may contain only");
+                .hasMessageContainingAll("zone", "A-Z a-z 0-9 . _ -", "eu west");
         assertThatThrownBy(() -> builder(Map.of("zone", ""))).hasMessageContaining("zone");
     }
 

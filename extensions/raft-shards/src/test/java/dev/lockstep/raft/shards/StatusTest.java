@@ -237,10 +237,9 @@ class StatusTest {
     @Test
     void directoryPassesFourVotersWithoutAWarning() {
         SimulatedHosts hosts = new SimulatedHosts(5, 1).found(3).add(4, 5);
-        hosts.crash("n5");
         hosts.join(hosts.shards("n1").setHosts(nodes(1, 5)));
+        hosts.crash("n5");
         hosts.pass(10_000);
-
         assertThat(hosts.shards("n1").status().directory().voters()).hasSize(4);
         assertThat(hosts.host("n1").findings())
                 .noneMatch(each -> each.message().contains("4 voters"));

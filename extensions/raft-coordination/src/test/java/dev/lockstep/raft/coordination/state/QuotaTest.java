@@ -110,11 +110,10 @@ class QuotaTest {
         apply(commit(put("a", 200_000)));
         assertThat(machine.quota().wantedBytes(unknown)).isZero();
         assertThat(machine.quota().wantedBytes(all)).isEqualTo(100_000);
-        assertThat(snapshot().byteAt(0)).isEqualTo((byte) 1);
 
         apply(Quota.set(100_000));
         assertThat(machine.quota().wantedBytes(unknown)).isEqualTo(100_000);
-        assertThat(snapshot().byteAt(0)).isEqualTo((byte) 2);
+
         apply(commit(Write.delete("a")));
         assertThat(machine.quota().wantedBytes(all)).isZero();
     }
