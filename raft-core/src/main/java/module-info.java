@@ -23,8 +23,10 @@ module dev.lockstep.raft.core {
             dev.lockstep.raft.metrics.micrometer,
             dev.lockstep.raft.rocksdb,
             dev.lockstep.raft.shards,
+            dev.lockstep.raft.spring,
             dev.lockstep.raft.storage,
-            dev.lockstep.raft.testkit;
+            dev.lockstep.raft.testkit,
+            dev.lockstep.raft.transport.netty;
     exports dev.lockstep.raft.core to
             dev.lockstep.raft.testkit;
     exports dev.lockstep.raft.core.event to

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.backup;
 
+import dev.lockstep.raft.concurrent.PlatformThread;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.node.HostExtension;
 import dev.lockstep.raft.node.RaftHost;
@@ -90,7 +91,8 @@ public final class ScheduledBackups implements HostExtension {
         if (running != null && worker != null) {
             running.stop();
             // An interrupt closes the worker's file channel, which blocks if the volume hangs.
-            Threads.startDaemon(worker.getName() + "-stop", worker::interrupt);
+            PlatformThread.newPersistentDaemon(worker.getName() + "-stop", worker::interrupt)
+                    .start();
         }
     }
 

@@ -6,6 +6,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedTransferQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * lock, and the others run through this class. Their tasks are short, and run no application code.
  */
 public final class PlatformThread {
+    private static final long START_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long START_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final Executor DELEGATE =
             new ThreadPoolExecutor(
                     0,
@@ -25,7 +28,7 @@ public final class PlatformThread {
                     2,
                     TimeUnit.SECONDS,
                     new LinkedTransferQueue<>(),
-                    task -> newDaemon("lockstep-delegate", task));
+                    task -> newPersistentDaemon("lockstep-delegate", task));
 
     private PlatformThread() {}
 
@@ -33,7 +36,40 @@ public final class PlatformThread {
      * Creates a daemon that has the caller's context class loader but none of its thread locals.
      */
     public static Thread newDaemon(String name, Runnable task) {
-        Thread thread = new Thread(null, task, name, 0, false);
+        return asDaemon(new Thread(null, task, name, 0, false));
+    }
+
+    /**
+     * Creates a daemon like {@link #newDaemon}, for work that can be neither refused nor done by
+     * the caller. At the process's limit of threads, its {@code start} keeps trying for 10 s.
+     */
+    public static Thread newPersistentDaemon(String name, Runnable task) {
+        return asDaemon(
+                new Thread(null, task, name, 0, false) {
+                    @Override
+                    @SuppressWarnings("UnsynchronizedOverridesSynchronized")
+                    public void start() {
+                        retry(super::start);
+                    }
+                });
+    }
+
+    static void retry(Runnable start) {
+        long startNanos = System.nanoTime();
+        while (true) {
+            try {
+                start.run();
+                return;
+            } catch (OutOfMemoryError atThreadLimit) {
+                if (System.nanoTime() - startNanos > START_TIMEOUT_NANOS) {
+                    throw atThreadLimit;
+                }
+                LockSupport.parkNanos(START_PAUSE_NANOS);
+            }
+        }
+    }
+
+    private static Thread asDaemon(Thread thread) {
         ClassLoader loader = Thread.currentThread().getContextClassLoader();
         if (thread.getContextClassLoader() != loader) { // a security manager may forbid the call
             thread.setContextClassLoader(loader);

@@ -40,6 +40,21 @@ class ManagedFutureTest {
 
     @Test
     void poolThatCannotGrowStillRunsTheTaskThatAllWaitFor() {
+        runInFullPool();
+    }
+
+    @Test
+    void waitsThatEndInAnotherPoolDoNotStallAFullOne() {
+        pool.execute(
+                () -> {
+                    while (!future.isDone()) {
+                        SpareThreads.waitEnded(pool);
+                    }
+                });
+        runInFullPool();
+    }
+
+    private void runInFullPool() {
         ForkJoinPool full =
                 new ForkJoinPool(
                         1,

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An application's disk or file system sees the thread locals of the host's starter. */
+/** An application's disk or file system sees no thread locals of the host's starter. */
 class DiskThreadLocalsTest {
     private static final InheritableThreadLocal<String> TENANT = new InheritableThreadLocal<>();
 
@@ -42,13 +42,13 @@ class DiskThreadLocalsTest {
 
         FileStorage.in(log).withSnapshotDisk(observed).open(CLUSTER, NODE).close();
 
-        assertThat(seen).isCompletedWithValue("application");
+        assertThat(seen).isCompletedWithValue(null);
     }
 
     @Test
     void whileASegmentIsPrepared() throws Exception {
         IoExecutors.THREADS.preparing().execute(() -> seen.complete(TENANT.get()));
 
-        assertThat(seen.get(1, MINUTES)).isEqualTo("application");
+        assertThat(seen.get(1, MINUTES)).isNull();
     }
 }

@@ -208,9 +208,15 @@ final class Store {
      */
     private void deleteLater(Path files) {
         deletions =
-                deletions.thenRunAsync(
-                        () -> StoreDirectory.delete(files),
-                        task -> newThread(task, "deletion").start());
+                deletions.thenRunAsync(() -> StoreDirectory.delete(files), Store::startDeletion);
+    }
+
+    private static void startDeletion(Runnable deletion) {
+        try {
+            newThread(deletion, "deletion").start();
+        } catch (OutOfMemoryError atThreadLimit) {
+            deletion.run();
+        }
     }
 
     static Thread newThread(Runnable task, String job) {

@@ -169,7 +169,8 @@ final class QueryRunner {
                 hasCheapQueries = true;
                 resultSize.record(response.size());
             }
-            if (check == null || check.confirmOrRetry(read)) {
+            if ((check == null || check.confirmOrRetry(read))
+                    && applier.confirmOrRetry(read, question, response)) {
                 read.complete(applier.appliedIndex(), response);
             }
         } catch (Throwable e) {

@@ -64,10 +64,14 @@ public final class VolumeProbe<T> {
         }
     }
 
-    private FutureTask<T> start() {
+    private FutureTask<T> start() throws IOException {
         FutureTask<T> task = new FutureTask<>(read);
         startNanos = System.nanoTime();
-        Threads.startDaemon(threadName, task);
+        try {
+            Threads.startDaemon(threadName, task);
+        } catch (OutOfMemoryError atThreadLimit) {
+            throw new IOException("no thread could be started to read it", atThreadLimit);
+        }
         running = task;
         return task;
     }

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.loop;
 
+import dev.lockstep.raft.concurrent.PlatformThread;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.Workers;
@@ -20,8 +21,7 @@ public final class Threads implements Workers {
     }
 
     public static Thread startDaemon(String name, Runnable task) {
-        Thread thread = new Thread(task, name);
-        thread.setDaemon(true);
+        Thread thread = PlatformThread.newDaemon(name, task);
         thread.start();
         return thread;
     }

@@ -87,11 +87,15 @@ public final class UnlistedHosts implements RaftListener {
     /** Connects to a node that is being added, unless the resolver has no address for it. */
     public void dialIfResolved(NodeId node) {
         if (!peers.nodes().contains(node) && resolving.add(node)) {
-            lookups.execute(
-                    () -> {
-                        boolean unused = resolves(node) && connect(node);
-                        resolving.remove(node);
-                    });
+            try {
+                lookups.execute(
+                        () -> {
+                            boolean unused = resolves(node) && connect(node);
+                            resolving.remove(node);
+                        });
+            } catch (OutOfMemoryError atThreadLimit) {
+                resolving.remove(node); // the next call tries again
+            }
         }
     }
 
@@ -108,7 +112,11 @@ public final class UnlistedHosts implements RaftListener {
     /** Asks the resolver for all members in the background, in one task at a time. */
     public void lookUpMembers() {
         if (requestedLookups.getAndIncrement() == 0) {
-            lookups.execute(this::lookUp);
+            try {
+                lookups.execute(this::lookUp);
+            } catch (OutOfMemoryError atThreadLimit) {
+                requestedLookups.set(0); // the next call tries again
+            }
         }
     }
 

@@ -40,6 +40,7 @@ public final class PendingRead<T> extends PendingCall<T> implements Runnable {
 
     private @Nullable Function<AppliedState, Payload> inspection;
     private boolean isConfirmed;
+    private boolean isCurrent;
 
     /** The result until it has been delivered. */
     private @Nullable Payload result;
@@ -92,7 +93,13 @@ public final class PendingRead<T> extends PendingCall<T> implements Runnable {
     /** Records that the leader has confirmed a read index. Called on the core loop. */
     public void confirmed(@Nullable LeaseCheck checkedAgain) {
         isConfirmed = true;
+        isCurrent = true;
         check = isDone() ? null : checkedAgain;
+    }
+
+    /** Returns whether a leader has confirmed any attempt, so that the result may not be stale. */
+    public boolean isCurrent() {
+        return isCurrent;
     }
 
     /** Starts an attempt, discarding any earlier confirmation. Called on the core loop. */

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage.io;
 
+import dev.lockstep.raft.concurrent.PlatformThread;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -26,7 +27,8 @@ public record IoExecutors(Executor preparing, Predicate<Runnable> writing, int m
             new IoExecutors(IoExecutors::startThread, IoExecutors::writeInThread, 128 << 10);
 
     private static final Executor WRITERS =
-            Executors.newCachedThreadPool(work -> thread(work, "lockstep-wal-write"));
+            Executors.newCachedThreadPool(
+                    work -> PlatformThread.newDaemon("lockstep-wal-write", work));
 
     /** Returns executors that write batches on the calling thread, in a deterministic order. */
     public static IoExecutors none(Executor preparing) {
@@ -62,7 +64,7 @@ public record IoExecutors(Executor preparing, Predicate<Runnable> writing, int m
     }
 
     private static void startThread(Runnable work) {
-        thread(work, "lockstep-wal-prepare").start();
+        PlatformThread.newDaemon("lockstep-wal-prepare", work).start();
     }
 
     private static boolean writeInThread(Runnable work) {
@@ -72,11 +74,5 @@ public record IoExecutors(Executor preparing, Predicate<Runnable> writing, int m
         } catch (OutOfMemoryError e) {
             return false; // no thread could be started
         }
-    }
-
-    private static Thread thread(Runnable work, String name) {
-        Thread thread = new Thread(work, name);
-        thread.setDaemon(true);
-        return thread;
     }
 }

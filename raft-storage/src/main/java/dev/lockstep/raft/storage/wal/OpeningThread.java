@@ -1,6 +1,7 @@
 package dev.lockstep.raft.storage.wal;
 
 import dev.lockstep.raft.concurrent.ManagedFuture;
+import dev.lockstep.raft.concurrent.PlatformThread;
 import dev.lockstep.raft.spi.LogStore;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -35,7 +36,7 @@ public final class OpeningThread {
                         result.completeExceptionally(e);
                     }
                 };
-        new Thread(task, "lockstep-wal-open").start();
+        PlatformThread.newDaemon("lockstep-wal-open", task).start();
         LogStore store = join(result);
         if (Thread.interrupted()) {
             try (store) {

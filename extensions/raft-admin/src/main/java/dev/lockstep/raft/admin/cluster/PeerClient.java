@@ -23,7 +23,6 @@ import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.NetUtil;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
@@ -65,7 +64,7 @@ public final class PeerClient implements AutoCloseable {
     @SuppressWarnings("deprecation") // Netty 4.1 has no replacement
     private final EventLoopGroup loop =
             new io.netty.channel.nio.NioEventLoopGroup(
-                    1, new DefaultThreadFactory("lockstep-admin-peers", true));
+                    1, NetworkThreads.forLoops("lockstep-admin-peers"));
 
     /** Name lookups block, and that of a dead peer must not delay the others. */
     private final ExecutorService lookups =

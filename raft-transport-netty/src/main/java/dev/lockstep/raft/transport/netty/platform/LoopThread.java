@@ -1,6 +1,5 @@
 package dev.lockstep.raft.transport.netty.platform;
 
-import io.netty.util.concurrent.FastThreadLocalThread;
 import io.netty.util.concurrent.Future;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.Consumer;
@@ -29,7 +28,9 @@ public final class LoopThread implements ThreadFactory {
 
     @Override
     public Thread newThread(Runnable loop) {
-        return new FastThreadLocalThread(() -> run(loop), name);
+        Thread starter = NetworkThreads.loopStarter(() -> run(loop), name);
+        starter.setDaemon(Thread.currentThread().isDaemon());
+        return starter;
     }
 
     private void run(Runnable loop) {

@@ -26,6 +26,14 @@ public final class Nonces {
         long unused = next(); // loads the hash's provider on this thread
     }
 
+    /**
+     * Draws a value from the system now, for an identity. Copies of one process checkpoint share
+     * the key, and so the values of {@link #next}. This may block.
+     */
+    public static long fresh() {
+        return new SecureRandom().nextLong();
+    }
+
     public long next() {
         MessageDigest hash = sha256();
         hash.update(key);
