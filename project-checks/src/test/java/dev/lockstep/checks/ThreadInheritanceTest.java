@@ -33,8 +33,6 @@ import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks what the threads of a host, its servers and a client take from other threads. */
 class ThreadInheritanceTest {
@@ -54,7 +52,7 @@ class ThreadInheritanceTest {
     }
 
     @Test
-    void applicationCodeSeesTheThreadLocalsOfTheStarter() throws Exception {
+    void applicationCodeSeesNoThreadLocalsOfTheStarterOrACaller() throws Exception {
         Thread starter = Thread.currentThread();
         TENANT.set("application");
         mayApply.complete(null);
@@ -87,42 +85,36 @@ class ThreadInheritanceTest {
 
             for (String code :
                     List.of("apply", "listener", "authorizer", "readiness", "metrics", "token")) {
-                assertThat(seenBy(code).get(1, MINUTES)).as(code).isEqualTo("application");
+                assertThat(seenBy(code).get(1, MINUTES)).as(code).isNull();
             }
         }
     }
 
-    @ParameterizedTest
-    @CsvSource({"false, caller", "true, application"})
-    void clientCallbacksSeeTheThreadLocalsOfTheFirstCallerOrOfTheBuilder(
-            boolean fromBuilder, String expected) throws Exception {
+    @Test
+    void clientCallbacksSeeNoThreadLocalsOfTheBuilderOrTheFirstCaller() throws Exception {
         try (HeldPorts ports = new HeldPorts();
                 RaftHost host = start(ports);
                 ClientServer server = ClientServer.builder().listen("127.0.0.1:0").start(host)) {
             host.open("g", new Echo()).awaitReady().join();
             TENANT.set("application");
-            var builder =
-                    fromBuilder ? clientOf(server).inheritFromBuilder(true) : clientOf(server);
-            try (RaftClient client = builder.build()) {
+            try (RaftClient client = clientOf(server).build()) {
                 TENANT.set("caller");
                 var stage = client.group("g").propose(Payload.EMPTY).thenApply(r -> TENANT.get());
                 mayApply.complete(null);
-                assertThat(stage.get(1, MINUTES)).isEqualTo(expected);
+                assertThat(stage.get(1, MINUTES)).isNull();
             }
         }
     }
 
     @Test
     @SuppressWarnings("ThreadPriorityCheck") // The builder is a background thread.
-    void clientTakesTheThreadGroupButNotTheClassLoaderOrPriorityOfItsBuilder() throws Exception {
+    void clientTakesNeitherTheClassLoaderNorThePriorityOfItsBuilder() throws Exception {
         try (HeldPorts ports = new HeldPorts();
                 RaftHost host = start(ports);
                 ClientServer server = ClientServer.builder().listen("127.0.0.1:0").start(host)) {
             host.open("g", new Echo()).awaitReady().join();
-            FutureTask<RaftClient> building =
-                    new FutureTask<>(clientOf(server).inheritFromBuilder(true)::build);
-            ThreadGroup group = new ThreadGroup("service");
-            Thread builder = new Thread(group, building);
+            FutureTask<RaftClient> building = new FutureTask<>(clientOf(server)::build);
+            Thread builder = new Thread(building);
             builder.setContextClassLoader(ClassLoader.getPlatformClassLoader());
             builder.setPriority(Thread.MIN_PRIORITY);
             builder.start();
@@ -136,7 +128,7 @@ class ThreadInheritanceTest {
                 Thread callbacks = stage.get(1, MINUTES);
 
                 assertThat(callbacks.getName()).isEqualTo("lockstep-client-callbacks");
-                assertThat(callbacks.getThreadGroup()).isSameAs(group);
+
                 assertThat(callbacks.getContextClassLoader())
                         .isSameAs(Thread.currentThread().getContextClassLoader());
                 assertThat(callbacks.getPriority()).isEqualTo(Thread.NORM_PRIORITY);

@@ -50,30 +50,19 @@ class ThreadRulesTest {
         calls = List.of();
     }
 
-    /**
-     * Any caller can start a thread of these packages, which then serves other callers or hosts.
-     */
+    /** A thread outlives the request that starts it, and then serves other callers. */
     @Test
-    void sharedThreadsInheritNoThreadLocals() {
-        List<String> packages =
-                List.of(
-                        ".raft.concurrent.",
-                        ".raft.coordination.",
-                        ".raft.rocksdb.",
-                        ".raft.runtime.subscription.",
-                        ".raft.shards.");
-        assertThat(
-                        find(
-                                call ->
-                                        createsInheritingThreads(call)
-                                                && packages.stream()
-                                                        .anyMatch(name -> isFrom(call, name))))
-                .isEmpty();
+    void noThreadInheritsThreadLocals() {
+        assertThat(find(call -> createsInheritingThreads(call) && !isFrom(call, ".raft.testkit.")))
+                .isNotEmpty()
+                .allMatch(call -> call.contains("(NetworkThreads.java:"));
     }
 
     @Test
     void nothingRunsInTheCommonPool() {
-        assertThat(find(ThreadRulesTest::usesCommonPool)).isEmpty();
+        // That class only returns the application's own tasks to the pool.
+        assertThat(find(ThreadRulesTest::usesCommonPool))
+                .allMatch(call -> call.contains("(RunningTask.java:"));
     }
 
     /** The default {@code SecureRandom} reads a file, and {@code randomUUID} uses it. */

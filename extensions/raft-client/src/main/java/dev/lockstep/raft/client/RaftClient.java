@@ -115,7 +115,6 @@ public final class RaftClient implements AutoCloseable {
         private @Nullable Supplier<String> tokenSupplier;
         private Duration timeout = Duration.ofSeconds(10);
         private @Nullable Executor callbacks;
-        private boolean inheritFromBuilder;
 
         private Builder() {}
 
@@ -222,18 +221,6 @@ public final class RaftClient implements AutoCloseable {
         }
 
         /**
-         * Gives callbacks the {@link InheritableThreadLocal} values of the thread that calls {@link
-         * #build}, instead of those of the client's first caller. Set this if such a value holds a
-         * request's tenant or user, and build the client outside any request. Default: false.
-         *
-         * @since 0.10
-         */
-        public Builder inheritFromBuilder(boolean enabled) {
-            inheritFromBuilder = enabled;
-            return this;
-        }
-
-        /**
          * Creates the client, which the caller must close. No host needs to be running.
          *
          * @throws IllegalArgumentException if a setting is missing or settings conflict
@@ -265,8 +252,7 @@ public final class RaftClient implements AutoCloseable {
                                     plaintext && !(hasTls && migration == TlsMigration.DIAL_TLS),
                                     new Request.Hello(FrameHandler.MAX_VERSION, firstToken),
                                     timeout),
-                            callbacks,
-                            inheritFromBuilder),
+                            callbacks),
                     firstToken,
                     tokenSupplier);
         }

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * one.
  */
 final class ProposalOrder {
-    private final long stream;
+    private final long nonce;
+    private long stream;
     private final TreeSet<Call> waiting =
             new TreeSet<>(Comparator.comparingLong(call -> call.order));
     private @Nullable Connection connection;
@@ -33,7 +34,7 @@ final class ProposalOrder {
     private long resumeNanos;
 
     ProposalOrder(long nonce) {
-        stream = nonce | 1;
+        this.nonce = nonce;
     }
 
     void add(Call call) {
@@ -81,6 +82,11 @@ final class ProposalOrder {
             if (inFlight > 0
                     || (target.equals(connection) && System.nanoTime() - resumeNanos < 0)) {
                 return null;
+            }
+            // Copies of a checkpointed process share the nonce, but no connection. The stream must
+            // stay if a proposal that was given up may still arrive.
+            if (lastUnknown == 0) {
+                stream = (nonce ^ target.salt()) | 1;
             }
             retrying = false;
             connection = target;

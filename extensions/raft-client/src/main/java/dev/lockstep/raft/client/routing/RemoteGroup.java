@@ -70,9 +70,10 @@ record RemoteGroup(
     @Override
     public CompletableFuture<RaftSession> openSession() {
         boolean direct = completesDirectly();
-        long nonce = client.loop().nonces().next(); // keeps other clients out of the session
-        return call(
-                new Request.OpenSession(id.name(), nonce),
+        return client.openSession(
+                id.name(),
+                pin,
+                direct,
                 response -> {
                     Response.Session opened = (Response.Session) response;
                     client.ticker().fitTimeout(opened.timeoutMillis());

@@ -61,6 +61,20 @@ class ProposalOrderTest {
         assertThat(order.sent(inSession(3)).after()).isEqualTo(1);
     }
 
+    @Test
+    void copiesOfOneProcessUseDifferentStreams() {
+        ProposalOrder copy = new ProposalOrder(1);
+        Call own = inSession(1);
+        Call copied = inSession(1);
+        one.drawSalt();
+        other.drawSalt();
+        order.add(own);
+        copy.add(copied);
+
+        assertThat(order.sent(order.next(one)).stream())
+                .isNotEqualTo(copy.sent(copy.next(other)).stream());
+    }
+
     private static Call inSession(long position) {
         SessionCommand command =
                 new SessionCommand(new SessionId(1, 1), position, 1, Payload.EMPTY);
