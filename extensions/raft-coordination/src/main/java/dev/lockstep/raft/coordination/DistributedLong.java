@@ -7,18 +7,22 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /**
  * A linearizable {@code long} that starts at zero and wraps on overflow. Thread-safe.
  *
  * <p>Internal retries never apply a write twice. Calls fail with {@link NotDone} or {@link
- * OutcomeUnknown}.
+ * OutcomeUnknown}. A write by a thread that has lost a lock of this client, and has not unlocked
+ * it, fails with {@link LockLostException}.
  */
 public final class DistributedLong {
     private final Connection connection;
+    private final ThreadHolds holds;
     private final String name;
 
-    DistributedLong(Connection connection, String name) {
+    DistributedLong(Connection connection, ThreadHolds holds, String name) {
+        this.holds = holds;
         this.connection = connection;
         this.name = Wire.checkName(name);
     }
@@ -75,18 +79,17 @@ public final class DistributedLong {
 
     /** Writes like {@link #getAndSet} without blocking. */
     public CompletableFuture<Long> getAndSetAsync(long value) {
-        return connection.submitAsync(CounterTable.set(name, value), Payload::asLong);
+        return writeAsync(CounterTable.set(name, value), Payload::asLong);
     }
 
     /** Writes like {@link #addAndGet} without blocking. */
     public CompletableFuture<Long> addAndGetAsync(long delta) {
-        return connection.submitAsync(
-                CounterTable.add(name, delta), previous -> previous.asLong() + delta);
+        return writeAsync(CounterTable.add(name, delta), previous -> previous.asLong() + delta);
     }
 
     /** Writes like {@link #compareAndSet} without blocking. */
     public CompletableFuture<Boolean> compareAndSetAsync(long expected, long value) {
-        return connection.submitAsync(
+        return writeAsync(
                 CounterTable.compareAndSet(name, expected, value),
                 previous -> previous.asLong() == expected);
     }
@@ -98,6 +101,17 @@ public final class DistributedLong {
     }
 
     private long write(Payload command) {
+        LockLostException lost = holds.refusalOfWrite();
+        if (lost != null) {
+            throw lost;
+        }
         return connection.await(connection.submitTraced(command, Payload::asLong));
+    }
+
+    private <T> CompletableFuture<T> writeAsync(Payload command, Function<Payload, T> decode) {
+        LockLostException lost = holds.refusalOfWrite();
+        return lost == null
+                ? connection.submitAsync(command, decode)
+                : CompletableFuture.failedFuture(lost);
     }
 }

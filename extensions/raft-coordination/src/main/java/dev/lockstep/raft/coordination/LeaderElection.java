@@ -63,7 +63,7 @@ public interface LeaderElection {
         /**
          * Resigns or withdraws, without blocking. If another thread is running the candidate's
          * callback, its permit is lost at once, and the successor is elected when that callback has
-         * returned, or after 5 s.
+         * returned.
          */
         @Override
         void close();

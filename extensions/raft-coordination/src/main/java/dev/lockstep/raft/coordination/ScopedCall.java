@@ -2,6 +2,7 @@ package dev.lockstep.raft.coordination;
 
 import dev.lockstep.raft.coordination.client.Connection;
 import dev.lockstep.raft.coordination.client.callback.CallbackFuture;
+import dev.lockstep.raft.coordination.client.lease.RunningWork;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -19,6 +20,7 @@ final class ScopedCall<T extends @Nullable Object> {
 
     private final Function<? super Permit, ? extends CompletionStage<T>> work;
     private final CompletableFuture<T> result;
+    private volatile RunningWork.@Nullable Run running;
 
     private ScopedCall(
             Function<? super Permit, ? extends CompletionStage<T>> work,
@@ -42,6 +44,7 @@ final class ScopedCall<T extends @Nullable Object> {
     }
 
     private void run(Permit permit) {
+        running = permit instanceof Permits.Handle own ? own.beginWork(null) : null;
         if (result.isDone() || !permit.isHeld()) {
             release(permit, null, lossOf(permit, "the function did not run"));
             return;
@@ -59,6 +62,10 @@ final class ScopedCall<T extends @Nullable Object> {
 
     private void release(Permit permit, @Nullable T value, @Nullable Throwable thrown) {
         Throwable failure = thrown == null ? lossOf(permit, DURING_WORK) : unwrap(thrown);
+        RunningWork.Run run = running;
+        if (run != null) {
+            run.end();
+        }
         Connection.always(
                 permit.releaseAsync(),
                 () -> {

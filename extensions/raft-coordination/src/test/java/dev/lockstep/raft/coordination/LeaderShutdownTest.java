@@ -3,6 +3,7 @@ package dev.lockstep.raft.coordination;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.coordination.LeaderElection.Candidate;
+import dev.lockstep.raft.coordination.client.lease.LeaseRevocation;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LeaderShutdownTest {
     private final RaftCluster cluster = RaftCluster.real(1);
     private final Coordination member = Coordination.open(cluster.host(cluster.nodes().get(0)));
-    private final Warnings warnings = new Warnings(LeaderCallbacks.class);
+    private final Warnings warnings = new Warnings(LeaseRevocation.class);
     private final CompletableFuture<Permit> elected = new CompletableFuture<>();
     private final CompletableFuture<Void> toldToStop = new CompletableFuture<>();
     private final CompletableFuture<Void> batchDone = new CompletableFuture<>();
@@ -132,11 +133,12 @@ class LeaderShutdownTest {
 
     @Test
     @Tag("slow")
-    void stuckCallbackIsReportedAndReplaced() {
+    void stuckCallbackIsReportedAndReplacedWhenItsLeaseExpires() {
         lead();
         leader.close();
+        assertNotReplaced();
         assertThat(succeed().join().isHeld()).isTrue();
-        assertThat(warnings.lines).singleElement().asString().contains("election job");
+        assertThat(warnings.lines).singleElement().asString().containsIgnoringCase("election job");
     }
 
     @Test

@@ -46,6 +46,8 @@ final class CombiningLoop implements EventLoop {
         tasks.add(task);
         if (!draining.getAndSet(true)) {
             drain();
+        } else {
+            background.resume();
         }
     }
 

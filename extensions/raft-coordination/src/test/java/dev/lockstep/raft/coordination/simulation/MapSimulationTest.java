@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks keys with a TTL, lock conditions and deletion by prefix under faults.
@@ -46,6 +47,32 @@ class MapSimulationTest {
                 .mapToLong(node -> node.group.status().lastIndex())
                 .max()
                 .orElseThrow();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"first", "second"})
+    void observerThatThrowsGetsTheNextChange(String rejected) {
+        try (CoordinationSimulation sim = new CoordinationSimulation(1)) {
+            SimulatedClient client = sim.client();
+            List<String> seen = new ArrayList<>();
+            client.call(() -> map(client).put("k", "first"));
+            map(client)
+                    .observe(
+                            "",
+                            all -> {
+                                seen.add(all.texts().get("k"));
+                                if (seen.get(seen.size() - 1).equals(rejected)) {
+                                    throw new NumberFormatException(rejected);
+                                }
+                            });
+            for (String next : List.of("second", "third")) {
+                sim.pass(Duration.ofSeconds(1));
+                client.call(() -> map(client).put("k", next));
+            }
+            sim.pass(Duration.ofSeconds(1));
+
+            assertThat(seen).containsExactly("first", "second", "third");
+        }
     }
 
     @Test

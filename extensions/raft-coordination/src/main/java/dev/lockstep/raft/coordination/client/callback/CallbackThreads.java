@@ -8,8 +8,10 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -58,6 +60,9 @@ final class CallbackThreads implements Callbacks {
     private boolean startedSinceTick;
     private boolean warnedOfLock;
     private boolean closed;
+    private Executor later = task -> {};
+    private Consumer<Thread> starter = Thread::start;
+    private boolean retryIsDue;
 
     /** Halves with each callback that is passed, so that a series of them is passed quickly. */
     private long tickNanos = TICK_NANOS;
@@ -77,6 +82,13 @@ final class CallbackThreads implements Callbacks {
         this.idleNanos = idleNanos;
         queue = new CallbackQueue(threadsPerKind);
         delays = new DelayLog(policy);
+    }
+
+    /** Sets where to try again after not even the supervisor could be started. */
+    synchronized CallbackThreads retrying(Executor later, Consumer<Thread> starter) {
+        this.later = later;
+        this.starter = starter;
+        return this;
     }
 
     @Override
@@ -148,6 +160,7 @@ final class CallbackThreads implements Callbacks {
         }
         CallbackThread thread = takeThread();
         if (thread == null) {
+            retryLater();
             return;
         }
         queue.start(task);
@@ -169,6 +182,22 @@ final class CallbackThreads implements Callbacks {
             supervisorIsIdle = false;
             LockSupport.unpark(supervisor);
         }
+    }
+
+    private void retryLater() {
+        if (supervisor == null && !retryIsDue) {
+            retryIsDue = true;
+            try {
+                later.execute(this::retry);
+            } catch (OutOfMemoryError atThreadLimit) {
+                // The timer is set, and fires when its loop gets a thread.
+            }
+        }
+    }
+
+    private synchronized void retry() {
+        retryIsDue = false;
+        startNext();
     }
 
     private boolean mayBeOvertaken() {
@@ -200,10 +229,10 @@ final class CallbackThreads implements Callbacks {
         return best;
     }
 
-    private static <T extends Thread> @Nullable T start(T thread) {
+    private <T extends Thread> @Nullable T start(T thread) {
         thread.setDaemon(true);
         try {
-            thread.start();
+            starter.accept(thread);
             return thread;
         } catch (OutOfMemoryError e) {
             // The tasks stay queued, and the next tick or task tries again.

@@ -15,10 +15,15 @@ public interface Callbacks extends Executor {
                     + " you can instead set callbackOverlap (Spring:"
                     + " lockstep.coordination.callback-overlap) to WHEN_SLOW";
 
-    /** Uses daemon threads, or a single loop if a simulation supplies the workers. */
-    static Callbacks create(String name, @Nullable Workers workers, OverlapPolicy policy) {
+    /**
+     * Uses daemon threads, or a single loop if a simulation supplies the workers.
+     *
+     * @param later runs a task after a tick, on a thread that exists already
+     */
+    static Callbacks create(
+            String name, @Nullable Workers workers, OverlapPolicy policy, Executor later) {
         return workers == null
-                ? new CallbackThreads(name, policy)
+                ? new CallbackThreads(name, policy).retrying(later, Thread::start)
                 : new CallbackLoop(workers.loop(name));
     }
 

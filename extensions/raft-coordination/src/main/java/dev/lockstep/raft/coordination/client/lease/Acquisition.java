@@ -31,6 +31,10 @@ public final class Acquisition {
 
     // Confined to the loop.
     long sequence;
+
+    /** Whether the group has been asked to pass its permits on. */
+    boolean withdrawn;
+
     boolean queued;
     boolean overdue;
 

@@ -7,7 +7,10 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
-/** The log times after which the keys with a TTL expire. Any thread may call {@link #contains}. */
+/**
+ * The log times after which the keys with a TTL expire. Any thread may call {@link #contains},
+ * {@link #millisOf} and {@link #isEmpty}.
+ */
 final class KeyDeadlines {
     /** A deadline and its entries in both indexes. It shares its strings with the key. */
     static final int DEADLINE_BYTES = 112;
@@ -26,6 +29,12 @@ final class KeyDeadlines {
         return !byKey.isEmpty() && byKey.containsKey(new Deadline(map, key, 0));
     }
 
+    /** Returns a key's deadline, or {@code Long.MAX_VALUE}. */
+    long millisOf(String map, String key) {
+        Deadline deadline = byKey.isEmpty() ? null : byKey.get(new Deadline(map, key, 0));
+        return deadline == null ? Long.MAX_VALUE : deadline.atMillis();
+    }
+
     /** Adds the deadline of a key that has none. */
     void add(Deadline deadline) {
         byKey.put(deadline, deadline);
@@ -42,6 +51,10 @@ final class KeyDeadlines {
         byTime.remove(removed);
         firstMillis = byTime.isEmpty() ? Long.MAX_VALUE : byTime.first().atMillis();
         return true;
+    }
+
+    boolean isEmpty() {
+        return byKey.isEmpty();
     }
 
     int size() {

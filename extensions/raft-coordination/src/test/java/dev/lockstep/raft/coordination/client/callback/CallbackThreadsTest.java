@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -112,5 +113,33 @@ class CallbackThreadsTest {
             logger.detachAppender(appender);
             logger.setLevel(null);
         }
+    }
+
+    @Test
+    void callbackRunsAfterALackOfThreadsWithoutAnotherTask() throws Exception {
+        var retries = new ArrayDeque<Runnable>();
+        AtomicBoolean atLimit = new AtomicBoolean(true);
+        Callbacks starved =
+                new CallbackThreads("starved", OverlapPolicy.byDefault())
+                        .retrying(
+                                retries::add,
+                                thread -> {
+                                    if (atLimit.get()) {
+                                        throw new OutOfMemoryError(
+                                                "unable to create native thread");
+                                    }
+                                    thread.start();
+                                });
+        CompletableFuture<Boolean> ran = new CompletableFuture<>();
+        starved.execute(() -> ran.complete(true));
+        retries.remove().run();
+        assertThat(ran).isNotDone();
+
+        atLimit.set(false);
+        retries.remove().run();
+
+        assertThat(ran.get(1, TimeUnit.MINUTES)).isTrue();
+        assertThat(retries).isEmpty();
+        starved.close();
     }
 }

@@ -1,0 +1,109 @@
+package dev.lockstep.raft.coordination;
+
+import static java.util.concurrent.TimeUnit.MINUTES;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.lockstep.raft.testkit.cluster.RaftCluster;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.ForkJoinTask;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Only the task that has locked may lock again, even where other tasks run on its thread. */
+@Timeout(120)
+class SharedThreadTest {
+    private final RaftCluster cluster = RaftCluster.real(1);
+    private final Coordination client = Coordination.open(cluster.host(cluster.nodes().get(0)));
+    private final FencedLock lock = client.lock("stock");
+
+    @AfterEach
+    void close() {
+        client.close();
+        cluster.close();
+    }
+
+    @Test
+    void laterCallbackMayUnlockButNotLockAgain() throws Exception {
+        assertThat(inCallback(this::lockTwice)).isEqualTo(2);
+
+        assertThat(this.<Boolean>inCallback(lock::tryLock)).isFalse();
+        assertThat(this.<Boolean>inCallback(() -> lock.tryLock(1, MINUTES))).isFalse();
+        assertThatThrownBy(() -> inCallback(this::lockTwice))
+                .cause()
+                .isInstanceOf(IllegalMonitorStateException.class)
+                .hasMessageContaining("withLockAsync");
+
+        assertThat(inCallback(this::unlockTwice)).isZero();
+        assertThat(lock.isLocked()).isFalse();
+    }
+
+    @Test
+    void nestedTaskOfAPoolDoesNotGetTheLock() throws Exception {
+        ForkJoinPool pool = new ForkJoinPool(1);
+        Callable<Boolean> nested = lock::tryLock;
+        try {
+            onWorkerOf(
+                    pool,
+                    () -> {
+                        assertThat(lockTwice()).isEqualTo(2);
+                        assertThat(ForkJoinTask.adapt(nested).invoke()).isFalse();
+                        return unlockTwice();
+                    });
+        } finally {
+            pool.shutdown();
+        }
+        assertThat(lock.isLocked()).isFalse();
+    }
+
+    @Test
+    void queuedTasksOfTheCommonPoolLeaveTheHoldersThreadAndStillRun() throws Exception {
+        Callable<Integer> other =
+                () -> {
+                    lockTwice();
+                    return unlockTwice();
+                };
+        ForkJoinTask<Integer> queued = ForkJoinTask.adapt(other);
+        int left =
+                onWorkerOf(
+                        ForkJoinPool.commonPool(),
+                        () -> {
+                            var unused = queued.fork();
+                            RunningTask.shareQueue(task -> new Thread(task).start());
+                            return ForkJoinTask.getQueuedTaskCount();
+                        });
+        assertThat(left).isZero();
+        assertThat(queued.get()).isZero();
+    }
+
+    @SuppressWarnings("LockNotBeforeTry") // another task unlocks
+    private int lockTwice() {
+        lock.lock();
+        lock.lock();
+        return lock.getHoldCount();
+    }
+
+    private int unlockTwice() {
+        lock.unlock();
+        lock.unlock();
+        return lock.getHoldCount();
+    }
+
+    private static <T> T onWorkerOf(ForkJoinPool pool, Callable<T> work) throws Exception {
+        FutureTask<T> task = new FutureTask<>(work);
+        pool.execute(task);
+        return task.get();
+    }
+
+    /** Runs work as the first report of an observer, and so as a callback of its own. */
+    private <T> T inCallback(Callable<T> work) throws Exception {
+        FutureTask<T> task = new FutureTask<>(work);
+        var subscription = client.map("empty").observe("", all -> task.run());
+        try (subscription) {
+            return task.get();
+        }
+    }
+}
