@@ -34,8 +34,7 @@ import org.slf4j.LoggerFactory;
  * small map costs no write and no thread. Sweeps run one at a time, and only a lock that the quota
  * has refused waits for one.
  *
- * <p>A routine sweep needs two clocks to agree that a lock has ended: this instance's, and the log
- * time. A full quota is swept by this instance's clock alone, because the log time may lag.
+ * <p>A sweep needs two clocks to agree that a lock has ended: this instance's, and the log time.
  *
  * <p>The entries that one sweep deletes are limited, and so is the time spent in scans. {@code
  * EndedLocksTest} asserts the effect.
@@ -55,7 +54,7 @@ final class EndedLockSweeper {
     private static final Map<Coordination, WeakReference<EndedLockSweeper>> SHARED =
             new WeakHashMap<>();
 
-    private final Coordination coordination;
+    final LogTime logTime;
     private final DistributedMap locks;
     private final ObjLongConsumer<Runnable> timer;
 
@@ -75,9 +74,8 @@ final class EndedLockSweeper {
     private Instant pausedUntil = Instant.MIN;
 
     /** Creates a sweeper whose timer runs a task, which may block, after some nanoseconds. */
-    EndedLockSweeper(
-            Coordination coordination, DistributedMap locks, ObjLongConsumer<Runnable> timer) {
-        this.coordination = coordination;
+    EndedLockSweeper(LogTime logTime, DistributedMap locks, ObjLongConsumer<Runnable> timer) {
+        this.logTime = logTime;
         this.locks = locks;
         this.timer = timer;
     }
@@ -88,7 +86,9 @@ final class EndedLockSweeper {
             WeakReference<EndedLockSweeper> known = SHARED.get(coordination);
             EndedLockSweeper sweeper = known == null ? null : known.get();
             if (sweeper == null) {
-                sweeper = new EndedLockSweeper(coordination, locks, EndedLockSweeper::runLater);
+                sweeper =
+                        new EndedLockSweeper(
+                                LogTime.of(coordination), locks, EndedLockSweeper::runLater);
                 SHARED.put(coordination, new WeakReference<>(sweeper));
             }
             return sweeper;
@@ -145,7 +145,11 @@ final class EndedLockSweeper {
         String known = knownPrefixOf(name);
         busyPrefixes.remove(busyPrefix);
         if (isNeeded && busyPrefixes.add(known)) {
-            timer.accept(() -> onTimer(name, known), delayNanos);
+            try {
+                timer.accept(() -> onTimer(name, known), delayNanos);
+            } catch (OutOfMemoryError atThreadLimit) {
+                busyPrefixes.remove(known); // a later lock sets the timer
+            }
         }
     }
 
@@ -169,10 +173,11 @@ final class EndedLockSweeper {
         sweeping.lock();
         try {
             long startNanos = System.nanoTime();
-            Instant now = ClockProvider.now().minus(isQuotaFull ? Duration.ZERO : CLOCK_MARGIN);
+            Duration margin = isQuotaFull ? Duration.ZERO : CLOCK_MARGIN;
+            Instant now = ClockProvider.now().minus(margin);
             List<Entry> ended = EndedLocks.scan(locks, prefix, now, pages);
-            if (!isQuotaFull && !ended.isEmpty()) {
-                Instant confirmed = logTime().minus(CLOCK_MARGIN);
+            if (!ended.isEmpty()) {
+                Instant confirmed = logTime.now().minus(margin);
                 ended = ended.stream().filter(each -> !each.end().isAfter(confirmed)).toList();
             }
             EndedLocks.delete(locks, ended);
@@ -181,23 +186,6 @@ final class EndedLockSweeper {
             return ended.size();
         } finally {
             sweeping.unlock();
-        }
-    }
-
-    /**
-     * Asks a rate limiter, whose response alone tells a remote client the log time. {@code
-     * CoordinationPolicy} admits this very request. If it is refused, no lock counts as ended.
-     */
-    private Instant logTime() {
-        try {
-            return Instant.ofEpochMilli(
-                    coordination
-                            .rateLimiter("lockstep/log-time", 1, 1, Duration.ofMillis(1))
-                            .attempt(1)
-                            .logTimeMillis());
-        } catch (NotDone e) {
-            throwUnlessRefused(e);
-            return Instant.EPOCH;
         }
     }
 

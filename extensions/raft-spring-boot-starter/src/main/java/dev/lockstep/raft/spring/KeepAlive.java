@@ -1,5 +1,6 @@
 package dev.lockstep.raft.spring;
 
+import dev.lockstep.raft.concurrent.PlatformThread;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -53,7 +54,7 @@ final class KeepAlive implements ApplicationListener<ApplicationReadyEvent>, Aut
         FailureWatch watch = new FailureWatch(Thread.currentThread());
         Thread.currentThread().setUncaughtExceptionHandler(watch);
         main = watch;
-        Thread started = new Thread(() -> hold(watch), THREAD);
+        Thread started = PlatformThread.newDaemon(THREAD, () -> hold(watch));
         started.setDaemon(false);
         started.start();
         thread = started;

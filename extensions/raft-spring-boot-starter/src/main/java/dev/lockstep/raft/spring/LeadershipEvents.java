@@ -1,5 +1,6 @@
 package dev.lockstep.raft.spring;
 
+import dev.lockstep.raft.concurrent.PlatformThread;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.node.RaftHost;
@@ -21,11 +22,7 @@ final class LeadershipEvents implements SmartLifecycle, RaftListener, AutoClosea
     private final ApplicationEventPublisher publisher;
     private final ExecutorService thread =
             Executors.newSingleThreadExecutor(
-                    task -> {
-                        Thread created = new Thread(task, "spring-leadership-events");
-                        created.setDaemon(true);
-                        return created;
-                    });
+                    task -> PlatformThread.newDaemon("spring-leadership-events", task));
     private final Map<GroupId, Long> ledTerms = new HashMap<>();
     private volatile boolean running;
 

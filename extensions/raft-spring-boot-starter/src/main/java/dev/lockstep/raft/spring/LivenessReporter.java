@@ -1,5 +1,6 @@
 package dev.lockstep.raft.spring;
 
+import dev.lockstep.raft.concurrent.PlatformThread;
 import dev.lockstep.raft.node.RaftHost;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
@@ -17,14 +18,13 @@ final class LivenessReporter implements ApplicationListener<ApplicationReadyEven
     /** The shortest period of a Kubernetes probe. */
     private static final long POLL_MILLIS = 1000;
 
-    private final Thread thread = new Thread(this::watch, "spring-lockstep-liveness");
+    private final Thread thread = PlatformThread.newDaemon("spring-lockstep-liveness", this::watch);
     private final RaftHost host;
     private final ApplicationEventPublisher publisher;
 
     LivenessReporter(RaftHost host, ApplicationEventPublisher publisher) {
         this.host = host;
         this.publisher = publisher;
-        thread.setDaemon(true);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.spring;
 
+import dev.lockstep.raft.concurrent.PlatformThread;
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.model.NotDone;
 import java.time.Duration;
@@ -32,12 +33,11 @@ final class ShutdownWatchdog
 
     private final ApplicationContext context;
     private final Coordination coordination;
-    private final Thread thread = new Thread(this::watch, "spring-shutdown-watchdog");
+    private final Thread thread = PlatformThread.newDaemon("spring-shutdown-watchdog", this::watch);
 
     ShutdownWatchdog(ApplicationContext context, Coordination coordination) {
         this.context = context;
         this.coordination = coordination;
-        thread.setDaemon(true);
     }
 
     /** First, because another listener may wait for a job. */

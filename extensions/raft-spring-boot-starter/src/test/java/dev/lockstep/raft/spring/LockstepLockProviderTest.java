@@ -7,10 +7,7 @@ import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.node.RaftHost;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -22,10 +19,12 @@ import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.LockException;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.context.ApplicationContext;
 
 @Tag("slow")
@@ -35,16 +34,38 @@ class LockstepLockProviderTest {
 
     @TempDir Path directory;
 
-    @AfterEach
-    void restoreClock() {
-        ClockProvider.setClock(Clock.systemUTC());
+    @AutoClose private final TestTime time = new TestTime();
+
+    /** Each minute is a little longer, so that a lock of whole minutes has ended. */
+    private Optional<SimpleLock> lock(ApplicationContext context, String name, int minute) {
+        time.skipTo(Duration.ofSeconds(61L * minute));
+        return lock(context, name);
     }
 
-    private static Optional<SimpleLock> lock(ApplicationContext context, String name, int minute) {
-        Instant now = Instant.EPOCH.plus(Duration.ofMinutes(minute));
-        ClockProvider.setClock(Clock.fixed(now, ZoneOffset.UTC));
-        return context.getBean(LockProvider.class)
-                .lock(new LockConfiguration(now, name, AT_MOST, AT_LEAST));
+    private Optional<SimpleLock> lock(ApplicationContext context, String name) {
+        return new LockstepLockProvider(
+                        context.getBean(Coordination.class),
+                        new LogTime(time::now),
+                        (task, nanos) -> {})
+                .lock(new LockConfiguration(ClockProvider.now(), name, AT_MOST, AT_LEAST));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 30", "-30, 0", "-30, 30", "30, 30", "-30, -30"})
+    void wrongClockTakesNoHeldLock(int holderSkewMinutes, int rivalSkewMinutes) {
+        Applications.in(directory)
+                .run(
+                        context -> {
+                            time.skewShedLock(Duration.ofMinutes(holderSkewMinutes));
+                            assertThat(lock(context, "job")).isPresent();
+
+                            time.skewShedLock(Duration.ofMinutes(rivalSkewMinutes));
+                            assertThat(lock(context, "job")).isEmpty();
+
+                            time.skipTo(AT_MOST.plusMinutes(1));
+                            time.skewShedLock(Duration.ofMinutes(rivalSkewMinutes));
+                            assertThat(lock(context, "job")).isPresent();
+                        });
     }
 
     @Test
@@ -53,7 +74,15 @@ class LockstepLockProviderTest {
                 .run(
                         context -> {
                             lock(context, "finished", 0).orElseThrow().unlock();
-                            assertThat(lock(context, "abandoned", 0)).isPresent();
+                            assertThat(
+                                            context.getBean(LockProvider.class)
+                                                    .lock(
+                                                            new LockConfiguration(
+                                                                    ClockProvider.now(),
+                                                                    "abandoned",
+                                                                    AT_MOST,
+                                                                    AT_LEAST)))
+                                    .isPresent();
                         })
                 .run(
                         context -> {
