@@ -22,6 +22,7 @@ final class LockCheck {
         checkExclusion(Request.READ, grants, grants, "two clients held the lock at once");
         long fencedWrites = checkWrites(grants);
         String readWriteSummary = checkReadWriteLock();
+        String handoverSummary = checkHandovers();
         String leaseSummary = LeaseCheck.check(verdict);
         return fencedWrites == 0
                 ? verdict.orUndecided("no paused holder's write was fenced off; use a longer run")
@@ -32,7 +33,28 @@ final class LockCheck {
                                 + " stale writes fenced off; "
                                 + readWriteSummary
                                 + "; "
+                                + handoverSummary
+                                + "; "
                                 + leaseSummary);
+    }
+
+    private String checkHandovers() {
+        List<Call> work = verdict.successful(HandoverClient.WORK);
+        for (Call each : work) {
+            if (each.response().value().equals(HandoverClient.OVERLAPPED)) {
+                verdict.violated(
+                        "two holders worked at once before a lease's TTL had passed", each);
+            }
+        }
+        long outages =
+                work.stream()
+                        .filter(each -> ScenarioVerdict.argument(each).equals("outage"))
+                        .count();
+        return "a holder worked alone through "
+                + outages
+                + " outages and "
+                + (work.size() - outages)
+                + " shutdowns";
     }
 
     /** A downgraded lock is a read lock with a writer's token. */

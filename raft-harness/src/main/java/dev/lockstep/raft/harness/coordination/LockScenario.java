@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Clients contend for one lock and write to a resource that refuses stale tokens. One of them
  * regularly pauses between checking that it holds the lock and writing. Further clients use a
- * read-write lock, and one overloads itself. All of them report lost leases.
+ * read-write lock, and one overloads itself. All of them report lost leases. The last works through
+ * outages and shutdowns.
  */
 final class LockScenario implements Scenario {
     static final String NAME = "lock";
@@ -48,6 +49,7 @@ final class LockScenario implements Scenario {
                 Collections.nCopies(CLIENTS - 1, client -> contend(client, resource, false)));
         scripts.addAll(Collections.nCopies(READ_WRITE_CLIENTS, ReadWriteClient::run));
         scripts.add(OverloadedClient::run);
+        scripts.add(HandoverClient::run);
         return withProbe(scripts);
     }
 

@@ -40,7 +40,9 @@ class ScenarioChecksTest {
         "2 acquire - 6; 1 read 5 held, VIOLATED, at once",
         "2 acquire - 6; 2 write 6 accepted; 1 write 5 accepted, VIOLATED, stale write was accepted",
         "1 write 5 fenced, VIOLATED, current write was rejected",
-        "1 write 9 accepted, VIOLATED, never granted"
+        "1 write 9 accepted, VIOLATED, never granted",
+        "3 work outage overlapped, VIOLATED, worked at once",
+        "2 acquire - 6; 2 write 6 accepted; 1 write 5 fenced; 3 work outage alone, LINEARIZABLE, 1 outages and 0 shutdowns"
     })
     void lockCheckAcceptsOnlyValidHistories(String calls, Verdict.Kind kind, String explanation)
             throws IOException {
