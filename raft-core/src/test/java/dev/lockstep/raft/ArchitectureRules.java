@@ -77,7 +77,7 @@ final class ArchitectureRules {
                         "quorum",
                         "message",
                         "model"));
-        layers.put("backup", List.of("node", "runtime", "spi", "model"));
+        layers.put("backup", List.of("node", "runtime", "spi", "model", "concurrent"));
         return layers;
     }
 

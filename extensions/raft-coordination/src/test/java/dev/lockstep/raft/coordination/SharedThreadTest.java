@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
+import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinTask;
 import java.util.concurrent.FutureTask;
@@ -42,6 +44,37 @@ class SharedThreadTest {
     }
 
     @Test
+    void refusedCallbackDoesNotTakeItselfForTheHolder() throws Exception {
+        assertThat(inCallback(this::lockTwice)).isEqualTo(2);
+
+        assertThat(this.<Boolean>inCallback(() -> lock.tryLock() || lock.isHeldByCurrentThread()))
+                .isFalse();
+
+        assertThat(inCallback(this::unlockTwice)).isZero();
+    }
+
+    @Test
+    void stagesOfOneFutureDoNotShareTheLock() throws Exception {
+        List<CompletableFuture<Boolean>> stages =
+                inCallback(
+                        () -> {
+                            var shared =
+                                    client.map("m").getAsync("k"); // completes after this callback
+                            return List.of(
+                                    shared.thenApply(value -> lock.tryLock()),
+                                    shared.thenApply(value -> lock.tryLock()));
+                        });
+
+        assertThat(stages).map(CompletableFuture::join).containsExactlyInAnyOrder(true, false);
+        assertThat(inCallback(this::unlock)).isZero();
+    }
+
+    private int unlock() {
+        lock.unlock();
+        return lock.getHoldCount();
+    }
+
+    @Test
     void nestedTaskOfAPoolDoesNotGetTheLock() throws Exception {
         ForkJoinPool pool = new ForkJoinPool(1);
         Callable<Boolean> nested = lock::tryLock;
@@ -66,12 +99,15 @@ class SharedThreadTest {
                     lockTwice();
                     return unlockTwice();
                 };
-        ForkJoinTask<Integer> queued = ForkJoinTask.adapt(other);
+        FutureTask<Integer> queued = new FutureTask<>(other);
         int left =
                 onWorkerOf(
                         ForkJoinPool.commonPool(),
                         () -> {
-                            var unused = queued.fork();
+                            var unused =
+                                    CompletableFuture.runAsync(
+                                            queued,
+                                            task -> ((ForkJoinTask<?>) task).fork().isDone());
                             RunningTask.shareQueue(task -> new Thread(task).start());
                             return ForkJoinTask.getQueuedTaskCount();
                         });

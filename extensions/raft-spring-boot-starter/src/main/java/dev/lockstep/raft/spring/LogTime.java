@@ -2,6 +2,7 @@ package dev.lockstep.raft.spring;
 
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.node.RaftGroup;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
@@ -44,10 +45,13 @@ final class LogTime {
     }
 
     /**
-     * Asks a rate limiter, whose response alone tells a remote client the log time. {@code
-     * CoordinationPolicy} admits this very request.
+     * Asks the local replica, or else a rate limiter, whose response alone tells a remote client
+     * the log time. {@code CoordinationPolicy} admits this very request.
      */
     static LogTime of(Coordination coordination) {
+        if (coordination.group() instanceof RaftGroup replica) {
+            return new LogTime(() -> Instant.ofEpochMilli(replica.logTimeMillis()));
+        }
         return new LogTime(
                 () ->
                         Instant.ofEpochMilli(
