@@ -2,13 +2,11 @@ package dev.lockstep.compatibility;
 
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.spring.LockstepLockProvider;
-import java.time.Clock;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.ZoneOffset;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
@@ -31,7 +29,7 @@ final class JobLocks {
         return switch (request) {
             case "lock" -> lock(name, Duration.ZERO);
             case "lock-at-least" -> lock(name, LONG);
-            case "lock-in-the-past" -> lockInThePast(name);
+            case "lock-until-ended" -> lockUntilEnded(name);
             case "extend" -> hold(name, held.get(name).extend(LONG.plus(LONG), Duration.ZERO));
             case "unlock" -> unlock(name);
             case "exists" -> coordination.map("shedlock").get(name).isPresent();
@@ -46,13 +44,16 @@ final class JobLocks {
     }
 
     /** Leaves the entry of a lock that has just ended, however long the call takes. */
-    private boolean lockInThePast(String name) {
-        ClockProvider.setClock(
-                Clock.fixed(Instant.now().minus(LONG).minusSeconds(1), ZoneOffset.UTC));
-        try {
-            return lock(name, Duration.ZERO);
-        } finally {
-            ClockProvider.setClock(Clock.systemUTC());
+    private boolean lockUntilEnded(String name) {
+        for (Duration time = Duration.ofMillis(500); ; time = time.multipliedBy(2)) {
+            var config = new LockConfiguration(ClockProvider.now(), name, time, Duration.ZERO);
+            boolean isTaken = hold(name, provider.lock(config));
+            while (!ClockProvider.now().isAfter(config.getLockAtMostUntil())) {
+                LockSupport.parkUntil(config.getLockAtMostUntil().toEpochMilli() + 1);
+            }
+            if (isTaken) {
+                return true;
+            }
         }
     }
 

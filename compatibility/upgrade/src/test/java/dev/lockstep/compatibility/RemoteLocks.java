@@ -14,7 +14,7 @@ record RemoteLocks(MixedCluster cluster) {
         assertReply(holder, "unlock " + job, true);
         assertReply(rival, "exists " + job, false);
 
-        assertReply(holder, "lock-in-the-past " + job, true);
+        assertReply(holder, "lock-until-ended " + job, true);
         assertReply(rival, "lock " + job, true);
         assertReply(holder, "unlock " + job, true); // too late to affect the rival's lock
         assertReply(holder, "lock " + job, false);

@@ -74,7 +74,8 @@ final class HandoverClient {
 
         boolean outage = workUntil(start + OPEN_NANOS);
         if (!outage) {
-            CompletableFuture<Void> unused = holder.closeAsync();
+            // A thread that closes its own instance gives its locks up.
+            new Thread(holder::close, "handover-close").start();
             workUntil(client.now() + CLOSING_NANOS);
         }
         boolean overlapped =
