@@ -73,6 +73,9 @@
         <spring-boot-3.version>3.5.16</spring-boot-3.version>
         <spring-boot-4.version>4.1.3</spring-boot-4.version>
         <spring-framework.version>6.2.19</spring-framework.version>
+        <hibernate.version>6.6.53.Final</hibernate.version>
+        <next-hibernate.version>7.4.15.Final</next-hibernate.version>
+        <h2.version>2.3.232</h2.version>
         <spring-integration.version>6.5.10</spring-integration.version>
         <shedlock.version>6.9.2</shedlock.version>
         <micrometer-tracing.version>1.6.9</micrometer-tracing.version>

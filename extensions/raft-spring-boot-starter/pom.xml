@@ -85,6 +85,24 @@
             <optional>true</optional>
         </dependency>
         <dependency>
+            <groupId>org.springframework</groupId>
+            <artifactId>spring-orm</artifactId>
+            <version>${spring-framework.version}</version>
+            <optional>true</optional>
+        </dependency>
+        <dependency>
+            <groupId>org.hibernate.orm</groupId>
+            <artifactId>hibernate-core</artifactId>
+            <version>${hibernate.version}</version>
+            <optional>true</optional>
+        </dependency>
+        <dependency>
+            <groupId>com.h2database</groupId>
+            <artifactId>h2</artifactId>
+            <version>${h2.version}</version>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
             <groupId>net.javacrumbs.shedlock</groupId>
             <artifactId>shedlock-core</artifactId>
             <version>${shedlock.version}</version>
@@ -168,6 +186,31 @@
     <build>
         <plugins>
             <plugin>
+                <!-- For NextHibernateTest. -->
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-dependency-plugin</artifactId>
+                <executions>
+                    <execution>
+                        <id>next-hibernate</id>
+                        <phase>process-test-resources</phase>
+                        <goals>
+                            <goal>copy</goal>
+                        </goals>
+                        <configuration>
+                            <artifactItems>
+                                <artifactItem>
+                                    <groupId>org.hibernate.orm</groupId>
+                                    <artifactId>hibernate-core</artifactId>
+                                    <version>${next-hibernate.version}</version>
+                                </artifactItem>
+                            </artifactItems>
+                            <outputDirectory>${project.build.directory}/next-hibernate</outputDirectory>
+                            <stripVersion>true</stripVersion>
+                        </configuration>
+                    </execution>
+                </executions>
+            </plugin>
+            <plugin>
                 <!-- No module-info.java: Spring's jars are automatic modules too. -->
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-jar-plugin</artifactId>
@@ -201,6 +244,8 @@
                                         <include>org.springframework.boot</include>
                                         <include>org.springframework.integration:spring-integration-core</include>
                                         <include>org.springframework:spring-tx</include>
+                                        <include>org.springframework:spring-orm</include>
+                                        <include>org.hibernate.orm:hibernate-core</include>
                                         <include>io.micrometer:micrometer-tracing</include>
                                         <include>net.javacrumbs.shedlock:shedlock-core</include>
                                         <include>com.fasterxml.jackson.core:jackson-annotations:*:jar:provided</include>

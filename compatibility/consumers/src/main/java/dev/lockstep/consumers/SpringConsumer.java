@@ -30,6 +30,7 @@ final class SpringConsumer {
                         SpringApplication.run(
                                 SpringConsumer.class,
                                 "--lockstep.storage.directory=target/lockstep/${random.uuid}",
+                                "--lockstep.single-node=true",
                                 "--lockstep.storage.segment-bytes=4MB",
                                 "--lockstep.client-server.listen=127.0.0.1:0",
                                 "--server.address=127.0.0.1",

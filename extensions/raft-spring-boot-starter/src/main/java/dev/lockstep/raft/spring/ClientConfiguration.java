@@ -27,7 +27,7 @@ final class ClientConfiguration {
             ConfigurableEnvironment environment, List<RaftClientCustomizer> customizers) {
         LOG.info("lockstep.client.seeds is set: running as a remote client, not as a member");
         EnvironmentSettings settings = new EnvironmentSettings(environment);
-        SingleNode.rejectEmpty(settings, "client.seeds");
+        SingleNode.checkAddresses(settings, "client.seeds");
         RaftClient.Builder builder = settings.addTo(HostConfig.loader()).loadClient();
         customizers.forEach(customizer -> customizer.customize(builder));
         return builder.build();

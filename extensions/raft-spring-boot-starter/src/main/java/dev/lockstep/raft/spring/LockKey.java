@@ -4,11 +4,15 @@ import java.lang.reflect.Method;
 import java.math.BigInteger;
 import java.time.temporal.Temporal;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.springframework.asm.Type;
 import org.springframework.core.DefaultParameterNameDiscoverer;
 import org.springframework.core.convert.TypeDescriptor;
 import org.springframework.expression.TypeConverter;
@@ -58,11 +62,16 @@ final class LockKey {
     private static final SpelExpressionParser PARSER =
             new SpelExpressionParser(new SpelParserConfiguration(SpelCompilerMode.OFF, null));
 
+    /** A text, a variable, a property or getter, or white space. */
+    private static final Pattern TOKEN =
+            Pattern.compile("'[^']*'|#(\\w+)|\\.(\\w+)(?:\\(\\))?|\\s+");
+
     private static final TypeConverter CONVERTER = new StableText();
 
     private final Map<String, Integer> positions = new HashMap<>();
     private final List<SpelNode> parts = new ArrayList<>();
     private final Method method;
+    private final String text;
     private final SpelExpression expression;
 
     /**
@@ -72,6 +81,7 @@ final class LockKey {
      */
     LockKey(String text, Method method, Method annotated) {
         this.method = method;
+        this.text = text;
         for (int i = 0; i < method.getParameterCount(); i++) {
             positions.put("p" + i, i);
             positions.put("a" + i, i);
@@ -86,6 +96,38 @@ final class LockKey {
         checkReferences(expression.getAST(), false, false);
         addParts(expression.getAST());
         parts.forEach(this::checkType);
+    }
+
+    /**
+     * Returns a form of the expression in which to compare it with others.
+     *
+     * @param slots the origins of the method's local variables, as in {@link CallSites}
+     */
+    String textFor(List<String> slots) {
+        return TOKEN.matcher(text)
+                .replaceAll(
+                        token ->
+                                Matcher.quoteReplacement(
+                                        token.group(1) != null
+                                                ? originOf(token.group(1), slots)
+                                                : token.group(2) != null
+                                                        ? "." + CallSites.property(token.group(2))
+                                                        : token.group().strip()))
+                .replace("'+'", "");
+    }
+
+    private String originOf(String variable, List<String> slots) {
+        Integer position = positions.get(variable);
+        if (position == null) {
+            return "#" + variable;
+        }
+        int slot =
+                1
+                        + Arrays.stream(Type.getArgumentTypes(method))
+                                .limit(position)
+                                .mapToInt(Type::getSize)
+                                .sum();
+        return slot < slots.size() ? slots.get(slot) : CallSites.UNKNOWN;
     }
 
     /**

@@ -9,8 +9,10 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -39,11 +41,14 @@ final class LockedMethod {
 
     private static final String FINISH_INSIDE =
             ", whose work can outlast the lock. Finish the work in the method and return a plain"
-                    + " value, or use the asynchronous calls of FencedLock";
+                    + " value, or call withLockAsync on the lock that Coordination.lock returns";
 
     private final Method method;
     private final LockKey key;
     private final @Nullable Duration waitTime;
+
+    /** The locked methods that this one calls on {@code this}, with its own key. */
+    private final Set<LockedMethod> covered = ConcurrentHashMap.newKeySet();
 
     /** Throws {@link IllegalStateException} if the method of that class cannot be guarded. */
     LockedMethod(Class<?> type, Method method, Method annotated, StringValueResolver placeholders) {
@@ -145,6 +150,22 @@ final class LockedMethod {
         return MergedAnnotations.from(method, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY)
                 .stream()
                 .anyMatch(each -> simpleName.matcher(each.getType().getSimpleName()).matches());
+    }
+
+    String keyFor(List<String> slots) {
+        return key.textFor(slots);
+    }
+
+    void covers(LockedMethod callee) {
+        covered.add(callee);
+    }
+
+    /** Returns the method of that name whose lock a call of this one holds too, if there is one. */
+    @Nullable LockedMethod covered(String name) {
+        return covered.stream()
+                .filter(each -> each.method.getName().equals(name))
+                .findAny()
+                .orElse(null);
     }
 
     LockHold acquire(Coordination coordination, @Nullable Object[] arguments) {

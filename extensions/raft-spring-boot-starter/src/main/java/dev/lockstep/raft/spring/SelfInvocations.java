@@ -12,7 +12,8 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Detects a {@link WithLock} method that another such method has called without a proxy. It would
- * otherwise get the token of its caller's lock.
+ * otherwise get the token of its caller's lock. {@link CallsOnThis} cannot see a call from an
+ * object to which the bean has passed itself.
  */
 final class SelfInvocations {
     private static final StackWalker STACK =
@@ -36,11 +37,15 @@ final class SelfInvocations {
                                 frames.takeWhile(frame -> !isInterceptor(frame))
                                         .filter(SelfInvocations::isAnnotated)
                                         .toList());
-        for (int i = 1; i < calls.size(); i++) {
+        LockedMethod holder = LockInterceptor.currentMethod();
+        for (int i = calls.size() - 1; i > 0; i--) {
             StackFrame callee = calls.get(i - 1);
             StackFrame caller = calls.get(i);
+            LockedMethod covered = holder.covered(callee.getMethodName());
             // A call of the same method in a superclass or a delegate continues the locked call.
-            if (!callee.getMethodName().equals(caller.getMethodName())
+            if (covered != null) {
+                holder = covered;
+            } else if (!callee.getMethodName().equals(caller.getMethodName())
                     || callee.getDeclaringClass() == caller.getDeclaringClass()) {
                 throw new IllegalStateException(
                         "the @WithLock method "

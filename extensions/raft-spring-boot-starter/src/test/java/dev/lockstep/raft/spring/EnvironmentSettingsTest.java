@@ -192,6 +192,7 @@ class EnvironmentSettingsTest {
 
     @Test
     void joiningNeedsPeers() {
+        override("alone", "lockstep.single-node", "true");
         environment.getPropertySources().remove("yaml");
         assertThat(load().node().value()).isEqualTo("single-node");
         override("profile", "lockstep.join", "true");
@@ -218,11 +219,15 @@ class EnvironmentSettingsTest {
     void localNodeIgnoresTheFoundersOfItsCluster(String key, String value) {
         override("cluster", "lockstep.founders", "n1,n2");
         override("profile", key, value);
+        override("alone", "lockstep.single-node", "true");
+
         assertThat(load().node().value()).isEqualTo("single-node");
     }
 
     @Test
     void foundersWithoutPeersAreIgnored() {
+        override("alone", "lockstep.single-node", "true");
+
         environment.getPropertySources().remove("yaml");
         override("profile", "lockstep.founders", "n1,n2");
         assertThat(load().node().value()).isEqualTo("single-node");
@@ -241,6 +246,8 @@ class EnvironmentSettingsTest {
         override("c", "lockstep.client.seeds", "");
         override("d", "lockstep.cluster", "");
         override("e", "lockstep.peers", "");
+        override("alone", "lockstep.single-node", "true");
+
         assertThat(new PropertyCondition.Member().holds(environment)).isTrue();
         assertThat(load().node().value()).isEqualTo("single-node");
         assertThat(load().tls()).isEmpty();

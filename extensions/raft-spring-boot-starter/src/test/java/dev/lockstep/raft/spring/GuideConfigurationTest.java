@@ -119,6 +119,7 @@ class GuideConfigurationTest {
         try (var context =
                 start(
                         block("group.readiness"),
+                        "lockstep.single-node=true",
                         "management.endpoint.health.probes.enabled=false")) {
             HealthEndpoint endpoint = context.getBean(HealthEndpoint.class);
             await().atMost(Duration.ofSeconds(30))

@@ -12,10 +12,7 @@ import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.integration.leader.Context;
 import org.springframework.integration.leader.DefaultCandidate;
@@ -23,21 +20,16 @@ import org.springframework.integration.support.leader.LockRegistryLeaderInitiato
 import org.springframework.integration.support.locks.LockRegistry;
 
 @Timeout(60)
-@ExtendWith(OutputCaptureExtension.class)
 class HoldTimeTest {
     @TempDir Path directory;
 
     @Test
-    void limitWithoutAUnitWarnsAndSparesLeadersAndShedLock(CapturedOutput output) {
+    void limitSparesLeadersAndShedLock() {
         Applications.in(directory)
                 .withPropertyValues(
-                        "lockstep.coordination.max-hold-time=200",
-                        "lockstep.coordination.lease-ttl=30000",
-                        "lockstep.coordination.stale-after=5s")
+                        "lockstep.coordination.max-hold-time=200ms",
+                        "lockstep.coordination.lease-ttl=PT30S")
                 .run(HoldTimeTest::outlastTheLimit);
-        assertThat(output.getAll())
-                .contains("max-hold-time=200 has no unit", "lease-ttl=30000 has no unit")
-                .doesNotContain("stale-after");
     }
 
     private static void outlastTheLimit(ApplicationContext context) throws Exception {

@@ -37,11 +37,12 @@ class SingleNodeLogTest {
     @ValueSource(booleans = {true, false})
     void logsWhyItRunsAloneAndNoAddress(boolean temporary, CapturedOutput output) {
         lifecycle.setLevel(Level.INFO);
-        String cause = temporary ? "lockstep.temporary is true" : "lockstep.peers is not set";
+        String cause = temporary ? "lockstep.temporary is true" : "lockstep.single-node is true";
         new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(LockstepAutoConfiguration.class))
                 .withPropertyValues(
                         "lockstep.temporary=" + temporary,
+                        "lockstep.single-node=true",
                         temporary
                                 ? "lockstep.peers=n1=127.0.0.1:7100"
                                 : "lockstep.storage.directory=" + directory)

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AfterAll;
@@ -51,6 +52,7 @@ import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.DefaultTransactionStatus;
+import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -120,12 +122,13 @@ class WithLockTest {
         }
 
         @WithLock(key = "'stock/a'")
-        public long lockedCallOnThis() {
-            return impatient("stock/b");
+        public long passThis(Function<Shop, Long> helper) {
+            return helper.apply(this);
         }
 
-        public long callOnThis() {
-            return impatient("stock/b");
+        @WithLock(key = "'stock/a'")
+        public long callWithSameKey() {
+            return impatient("stock/a");
         }
     }
 
@@ -261,13 +264,65 @@ class WithLockTest {
     }
 
     @Test
-    void lossDuringTheCommitSaysThatNothingIsRolledBack() {
+    void callThatHasCommittedReturns() {
         transactions.duringCommit = () -> lose("a");
         withShop(
+                shop -> {
+                    assertThat(shop.transacted("a", () -> 1)).isOne();
+                    Callable<Integer> work =
+                            () -> new TransactionTemplate(transactions).execute(status -> 2);
+                    assertThat(shop.locked("a", work)).isEqualTo(2);
+                });
+    }
+
+    @Test
+    void lossInALaterBeforeCommitListenerRollsBack() {
+        Callable<Integer> work =
+                () -> {
+                    TransactionSynchronizationManager.registerSynchronization(
+                            new TransactionSynchronization() {
+                                @Override
+                                public void beforeCommit(boolean readOnly) {
+                                    lose("a");
+                                }
+                            });
+                    return 1;
+                };
+        withShop(
                 shop ->
-                        assertThatThrownBy(() -> shop.transacted("a", () -> 1))
-                                .isInstanceOf(LockLostException.class)
-                                .hasMessageContaining("not rolled back"));
+                        assertThatThrownBy(() -> shop.transacted("a", work))
+                                .isInstanceOf(LockLostException.class));
+        assertThat(transactions.events).containsExactly("begin locked", "rollback free");
+    }
+
+    @Test
+    void transactionThatTheMethodBeginsRollsBackAfterALoss() {
+        Callable<Long> work =
+                () -> new TransactionTemplate(transactions).execute(status -> lose("a"));
+        withShop(
+                shop ->
+                        assertThatThrownBy(() -> shop.locked("a", work))
+                                .isInstanceOf(LockLostException.class));
+        assertThat(transactions.events).containsExactly("begin locked", "rollback free");
+    }
+
+    @Test
+    void listenerOfACommittedCallMayCommitAfterALoss() {
+        TransactionTemplate receipt = new TransactionTemplate(transactions);
+        receipt.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+        Callable<Integer> work =
+                () -> {
+                    TransactionSynchronizationManager.registerSynchronization(
+                            new TransactionSynchronization() {
+                                @Override
+                                public void afterCommit() {
+                                    receipt.executeWithoutResult(status -> lose("a"));
+                                }
+                            });
+                    return 1;
+                };
+        withShop(shop -> assertThat(shop.transacted("a", work)).isOne());
+        assertThat(transactions.events).endsWith("commit locked", "begin locked", "commit free");
     }
 
     @Test
@@ -317,12 +372,12 @@ class WithLockTest {
     }
 
     @Test
-    void callOnThisGetsNoToken() {
+    void callOnThisGetsATokenOnlyUnderTheSameKey() {
         withShop(
                 shop -> {
-                    assertThatThrownBy(shop::callOnThis).hasMessageContaining("'this'");
-                    assertThatThrownBy(shop::lockedCallOnThis)
-                            .hasMessageContaining("impatient has not taken its lock");
+                    assertThat(shop.callWithSameKey()).isPositive();
+                    assertThatThrownBy(() -> shop.passThis(self -> self.cached()))
+                            .hasMessageContaining("cached has not taken its lock");
                 });
     }
 

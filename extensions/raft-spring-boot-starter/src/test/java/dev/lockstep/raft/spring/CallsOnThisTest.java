@@ -1,0 +1,218 @@
+package dev.lockstep.raft.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.asm.ClassReader;
+import org.springframework.asm.ClassVisitor;
+import org.springframework.asm.MethodVisitor;
+import org.springframework.asm.SpringAsmInfo;
+import org.springframework.beans.BeanUtils;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
+
+class CallsOnThisTest {
+    record Order(long number, String item) {}
+
+    static class Shop {
+        @WithLock(key = "'stock/' + #p0")
+        public void sell(String item) {}
+    }
+
+    static class InALoop extends Shop {
+        public void all(List<String> items) {
+            for (String item : items) {
+                sell(item.isEmpty() || item.length() * 2L > 9.0 ? "other" : item);
+            }
+        }
+    }
+
+    static class ByReference extends Shop {
+        public void all(List<String> items) {
+            items.forEach(this::sell);
+        }
+    }
+
+    static class InAnInnerClass extends Shop {
+        public void later(Executor executor) {
+            executor.execute(
+                    new Runnable() {
+                        @Override
+                        public void run() {
+                            sell("apple");
+                        }
+                    });
+        }
+    }
+
+    static class BesideAProxy extends Shop {
+        Shop self;
+
+        public void both() {
+            self.sell("apple");
+            helper();
+        }
+
+        private void helper() {
+            sell("pear");
+        }
+    }
+
+    static class WithAnotherArgument extends Shop {
+        @WithLock(key = "'stock/' + #p0")
+        public void swap(String item, String other) {
+            sell(other);
+        }
+    }
+
+    static class WithAChangedArgument extends Shop {
+        @WithLock(key = "'stock/' + #p0")
+        public void stripped(String item) {
+            item = item.strip();
+            sell(item);
+        }
+    }
+
+    interface Till<T> {
+        void charge(T item);
+
+        default void chargeTwice(T item) {
+            charge(item);
+        }
+    }
+
+    static class InADefaultMethod implements Till<String> {
+        @Override
+        @WithLock(key = "#p0")
+        public void charge(String item) {}
+    }
+
+    interface SpecialTill extends Till<String> {}
+
+    static class InAnInheritedDefaultMethod implements SpecialTill {
+        @Override
+        @WithLock(key = "#p0")
+        public void charge(String item) {}
+    }
+
+    static class ThroughAVariable extends Shop {
+        public void one() {
+            Shop same = this;
+            same.sell("apple");
+        }
+    }
+
+    static class OnOthers extends Shop {
+        OnOthers self;
+
+        public void all(List<Shop> shops) {
+            self.sell("apple");
+            shops.get(0).sell("apple");
+            shops.forEach(shop -> shop.sell(toString()));
+            (self != null ? self : this).sell("apple");
+        }
+    }
+
+    static class WithTheSameKey extends Shop {
+        @WithLock(key = "'stock/'+#a1")
+        public void many(long count, String item, List<String> buyers) {
+            sell(item);
+            buyers.forEach(buyer -> helper(item));
+        }
+
+        private void helper(String name) {
+            sell(name);
+        }
+
+        @WithLock(key = "'stock/' + #p0.item")
+        public void order(Order order) {
+            String item = order.item();
+            sell(item);
+        }
+
+        @WithLock(key = "'stock/apple'")
+        public void apple() {
+            sell("apple");
+        }
+    }
+
+    static class Overriding extends ByReference {
+        @Override
+        public void sell(String item) {
+            super.sell(item.strip());
+        }
+
+        @Override
+        public void all(List<String> items) {}
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            classes = {
+                InALoop.class,
+                ByReference.class,
+                InAnInnerClass.class,
+                BesideAProxy.class,
+                WithAnotherArgument.class,
+                WithAChangedArgument.class,
+                InADefaultMethod.class,
+                InAnInheritedDefaultMethod.class,
+                ThroughAVariable.class
+            })
+    void callWithoutTheLockIsRefused(Class<?> bean) {
+        assertThat(failureOf(bean)).hasMessageContaining("calls it on 'this'");
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {OnOthers.class, WithTheSameKey.class, Overriding.class})
+    void harmlessCallIsAccepted(Class<?> bean) {
+        assertThat(failureOf(bean)).hasMessageContaining("there is no Coordination bean");
+    }
+
+    /** {@link CallSites} asserts that all paths to a label have the same stack. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "java.math.BigInteger",
+                "java.math.BigDecimal",
+                "java.lang.Math",
+                "java.util.Arrays",
+                "java.util.DualPivotQuicksort",
+                "java.util.concurrent.ConcurrentHashMap",
+                "java.util.concurrent.ForkJoinPool",
+                "java.util.Formatter$FormatSpecifier"
+            })
+    void stackIsFollowedThroughAnyCode(String name) throws IOException {
+        List<CallSites> methods = new ArrayList<>();
+        new ClassReader(name)
+                .accept(
+                        new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
+                            @Override
+                            public MethodVisitor visitMethod(
+                                    int access,
+                                    String method,
+                                    String descriptor,
+                                    String generic,
+                                    String[] thrown) {
+                                methods.add(new CallSites());
+                                return methods.get(methods.size() - 1);
+                            }
+                        },
+                        ClassReader.SKIP_DEBUG);
+        assertThat(methods).flatMap(method -> method.calls).isNotEmpty();
+    }
+
+    private static Throwable failureOf(Class<?> bean) {
+        WithLockPostProcessor processor = new WithLockPostProcessor();
+        processor.setBeanFactory(new DefaultListableBeanFactory());
+        return catchThrowable(
+                () ->
+                        processor.postProcessAfterInitialization(
+                                BeanUtils.instantiateClass(bean), "bean"));
+    }
+}

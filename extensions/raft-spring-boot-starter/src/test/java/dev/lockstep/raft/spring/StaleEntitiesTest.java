@@ -1,0 +1,387 @@
+package dev.lockstep.raft.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.testkit.cluster.RaftCluster;
+import jakarta.persistence.AttributeConverter;
+import jakarta.persistence.CascadeType;
+import jakarta.persistence.Convert;
+import jakarta.persistence.ElementCollection;
+import jakarta.persistence.Embeddable;
+import jakarta.persistence.Embedded;
+import jakarta.persistence.Entity;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
+import jakarta.persistence.Id;
+import jakarta.persistence.IdClass;
+import jakarta.persistence.JoinColumn;
+import jakarta.persistence.OneToMany;
+import jakarta.persistence.OrderColumn;
+import jakarta.persistence.PostLoad;
+import jakarta.persistence.Transient;
+import jakarta.persistence.Version;
+import java.io.Serializable;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.hibernate.Session;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.dao.OptimisticLockingFailureException;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
+import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/**
+ * A locked method sees current rows through entities from before the lock, and no change is
+ * dropped.
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Execution(ExecutionMode.SAME_THREAD)
+class StaleEntitiesTest {
+    private final String url = "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1";
+    private final JdbcTemplate rival = new JdbcTemplate(new DriverManagerDataSource(url));
+    private final AnnotationConfigApplicationContext context =
+            new AnnotationConfigApplicationContext();
+    private RaftCluster cluster;
+    private EntityManagerFactory factory;
+    private EntityManager entities;
+    private TransactionTemplate transaction;
+    private Shop shop;
+
+    @Entity(name = "Item")
+    static class Item {
+        @Id String name;
+        int quantity = 100;
+        Instant created = Instant.ofEpochSecond(1, 123_456_789); // more digits than the column has
+        @Embedded Place place = new Place();
+
+        @ElementCollection
+        @OrderColumn(name = "pos")
+        List<String> notes = new ArrayList<>(List.of("a", "b"));
+
+        @OneToMany(cascade = CascadeType.ALL)
+        @JoinColumn(name = "parent")
+        Set<Item> parts = new HashSet<>();
+    }
+
+    /** Mappings for which Hibernate's states cannot simply be compared. */
+    @Entity(name = "Invoice")
+    @IdClass(Invoice.Key.class)
+    static class Invoice {
+        record Key(String shop, int serial) implements Serializable {}
+
+        @Id String shop = "shop";
+        @Id int serial = 1;
+        @Version int version;
+        int total;
+
+        @Convert(converter = TextConverter.class)
+        StringBuilder remark = new StringBuilder("has no equals");
+
+        @Transient int gross;
+
+        @PostLoad
+        void derive() {
+            gross = 2 * total;
+        }
+    }
+
+    public static class TextConverter implements AttributeConverter<StringBuilder, String> {
+        @Override
+        public String convertToDatabaseColumn(StringBuilder text) {
+            return text.toString();
+        }
+
+        @Override
+        public StringBuilder convertToEntityAttribute(String text) {
+            return new StringBuilder(text);
+        }
+    }
+
+    @Embeddable
+    static class Place {
+        int shelf = 1;
+        @ElementCollection Map<String, Integer> bins = new HashMap<>(Map.of("top", 1));
+    }
+
+    @EnableTransactionManagement
+    static class Shop {
+        @WithLock(key = "#p0")
+        @Transactional
+        public <T> T locked(String key, Supplier<T> work) {
+            return work.get();
+        }
+
+        @WithLock(key = "'plain'")
+        public <T> T withoutTransaction(Supplier<T> work) {
+            return work.get();
+        }
+    }
+
+    @BeforeAll
+    void start() {
+        var unit = new LocalContainerEntityManagerFactoryBean();
+        unit.setDataSource(new DriverManagerDataSource(url));
+        unit.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
+        unit.setManagedTypes(
+                PersistenceManagedTypes.of(
+                        Item.class.getName(), Place.class.getName(), Invoice.class.getName()));
+        unit.setJpaPropertyMap(Map.of("hibernate.hbm2ddl.auto", "create-only"));
+        unit.afterPropertiesSet();
+        factory = unit.getObject();
+        entities = SharedEntityManagerCreator.createSharedEntityManager(factory);
+        cluster = RaftCluster.real(1);
+        context.registerBean(Coordination.class, () -> Coordination.open(cluster.host("n1")));
+        context.registerBean(JpaTransactionManager.class, () -> new JpaTransactionManager(factory));
+        context.register(WithLockAutoConfiguration.class, Shop.class);
+        context.refresh();
+        shop = context.getBean(Shop.class);
+        transaction = new TransactionTemplate(context.getBean(JpaTransactionManager.class));
+    }
+
+    @AfterAll
+    void stop() {
+        context.close();
+        cluster.close();
+        factory.close();
+        rival.execute("SHUTDOWN");
+    }
+
+    /**
+     * Each test is a request with an open persistence context. A basket has an apple and a pear.
+     */
+    @BeforeEach
+    void openInView() {
+        rival.execute(
+                "DELETE FROM Item_notes; DELETE FROM Item_bins; UPDATE Item SET parent = NULL; DELETE FROM Item");
+        Item basket = newItem("basket");
+        basket.parts.addAll(List.of(newItem("apple"), newItem("pear")));
+        transaction.executeWithoutResult(status -> entities.persist(basket));
+        TransactionSynchronizationManager.bindResource(
+                factory, new EntityManagerHolder(factory.createEntityManager()));
+    }
+
+    @AfterEach
+    void endRequest() {
+        ((EntityManagerHolder) TransactionSynchronizationManager.unbindResource(factory))
+                .getEntityManager()
+                .close();
+    }
+
+    private static Item newItem(String name) {
+        Item item = new Item();
+        item.name = name;
+        return item;
+    }
+
+    private Item find(String name) {
+        return entities.find(Item.class, name);
+    }
+
+    private int sell(String name) {
+        return shop.locked(name, () -> --find(name).quantity);
+    }
+
+    private void sellElsewhere(String name) {
+        rival.update("UPDATE Item SET quantity = quantity - 1 WHERE name = ?", name);
+    }
+
+    private int stored(String name) {
+        return rival.queryForObject(
+                "SELECT quantity FROM Item WHERE name = ?", Integer.class, name);
+    }
+
+    private void request(boolean inTransaction, Runnable work) {
+        if (inTransaction) {
+            transaction.executeWithoutResult(status -> work.run());
+        } else {
+            work.run();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void unchangedEntityIsRefreshed(boolean inTransaction) {
+        request(
+                inTransaction,
+                () -> {
+                    Item apple = find("apple");
+                    sellElsewhere("apple");
+                    assertThat(sell("apple")).isEqualTo(98);
+                    assertThat(apple).isSameAs(find("apple"));
+                });
+        assertThat(stored("apple")).isEqualTo(98);
+    }
+
+    @Test
+    void readOnlyEntityIsRefreshedWithoutATransaction() {
+        entities.unwrap(Session.class).setReadOnly(find("apple"), true);
+        sellElsewhere("apple");
+        assertThat(shop.withoutTransaction(() -> find("apple").quantity)).isEqualTo(99);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "UPDATE Item SET shelf = 2",
+                "UPDATE Item_bins SET bins = 2",
+                "UPDATE Item_notes SET notes = CASE notes WHEN 'a' THEN 'b' ELSE 'a' END",
+                "UPDATE Item SET parent = NULL WHERE name = 'pear'"
+            })
+    void embeddedValuesAndCollectionsAreRefreshed(String change) {
+        String before = describe(find("basket"));
+        rival.update(change);
+        String seen = shop.locked("basket", () -> describe(find("basket")));
+        entities.clear();
+        assertThat(seen).isEqualTo(describe(find("basket"))).isNotEqualTo(before);
+    }
+
+    private static String describe(Item item) {
+        return item.place.shelf + " " + item.place.bins + item.notes + item.parts.size();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void changesToCurrentEntitiesSurviveTheRefreshOfTheirParent(boolean inTransaction) {
+        request(
+                inTransaction,
+                () -> {
+                    assertThat(find("basket").parts).hasSize(2);
+                    find("apple").quantity = 7;
+                    find("apple").notes.add("c");
+                    sellElsewhere("basket");
+                    assertThat(sell("basket")).isEqualTo(98);
+                });
+        assertThat(stored("apple")).isEqualTo(7);
+        assertThat(rival.queryForList("SELECT notes FROM Item_notes", String.class)).contains("c");
+    }
+
+    @Test
+    void oneTransactionSellsSeveralItemsAndAddsOne() {
+        request(
+                true,
+                () -> {
+                    assertThat(find("basket").parts).hasSize(2);
+                    Item flushed = newItem("flushed");
+                    entities.persist(flushed);
+                    entities.flush();
+                    flushed.quantity = 5;
+                    entities.persist(newItem("new"));
+                    sell("apple");
+                    sellElsewhere("pear");
+                    sell("pear");
+                    sell("apple");
+                });
+        assertThat(List.of("apple", "pear", "flushed", "new"))
+                .map(this::stored)
+                .containsExactly(98, 98, 5, 100);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"field", "embedded", "collection", "replaced collection"})
+    void changeOnBothSidesIsRefused(String changed) {
+        Item apple = find("apple");
+        Map<String, Consumer<Item>> changes =
+                Map.of(
+                        "field", item -> item.quantity = 7,
+                        "embedded", item -> item.place.bins.put("top", 7),
+                        "collection", item -> item.notes.add("c"),
+                        "replaced collection", item -> item.notes = new ArrayList<>());
+        assertThat(describe(apple)).isNotEmpty();
+        changes.get(changed).accept(apple);
+        sellElsewhere("apple");
+        rival.execute("UPDATE Item_bins SET bins = 2; UPDATE Item_notes SET notes = 'z'");
+
+        assertThatThrownBy(() -> sell("apple"))
+                .isInstanceOf(OptimisticLockingFailureException.class)
+                .hasMessageContaining("ID apple");
+        assertThat(stored("apple")).isEqualTo(99);
+    }
+
+    @Test
+    void collectionAndEmbeddableThatTheCallerHoldsStayInUse() {
+        List<String> notes = find("apple").notes;
+        Place place = find("apple").place;
+        assertThat(notes).hasSize(2);
+        rival.execute(
+                "UPDATE Item SET quantity = 50, shelf = 2; UPDATE Item_notes SET notes = 'z' WHERE pos = 0");
+
+        shop.locked("apple", () -> notes.add("shelf " + place.shelf++));
+
+        assertThat(
+                        rival.queryForList(
+                                "SELECT notes FROM Item_notes WHERE Item_name = 'apple' ORDER BY pos",
+                                String.class))
+                .containsExactly("z", "b", "shelf 2");
+        assertThat(
+                        rival.queryForObject(
+                                "SELECT shelf FROM Item WHERE name = 'apple'", Integer.class))
+                .isEqualTo(3);
+        assertThat(stored("apple")).isEqualTo(50);
+    }
+
+    @Test
+    void changesToDifferentPropertiesAreBothKept() {
+        find("apple").place.shelf = 9;
+        sellElsewhere("apple");
+
+        assertThat(sell("apple")).isEqualTo(98);
+        assertThat(
+                        rival.queryForObject(
+                                "SELECT shelf FROM Item WHERE name = 'apple'", Integer.class))
+                .isEqualTo(9);
+    }
+
+    @Test
+    void versionFollowsTheRowUnlessTheEntityHasUnsavedChanges() {
+        rival.update(
+                "INSERT INTO Invoice (shop, serial, version, total, remark) VALUES ('shop', 1, 0, 1, 'a')");
+        Invoice invoice = entities.find(Invoice.class, new Invoice.Key("shop", 1));
+        rival.update("UPDATE Invoice SET version = 1, total = 5");
+
+        assertThat(shop.<Integer>locked("invoice", () -> invoice.gross + invoice.total++))
+                .isEqualTo(15);
+        assertThat(rival.queryForObject("SELECT total FROM Invoice", Integer.class)).isEqualTo(6);
+
+        invoice.remark.append("b");
+        rival.update("UPDATE Invoice SET version = version + 1, total = 7");
+        assertThatThrownBy(() -> sell("apple"))
+                .isInstanceOf(OptimisticLockingFailureException.class);
+    }
+
+    @Test
+    void deletedRowIsRefused() {
+        assertThat(find("pear")).isNotNull();
+        rival.execute(
+                "DELETE FROM Item_notes; DELETE FROM Item_bins; DELETE FROM Item WHERE name = 'pear'");
+        assertThatThrownBy(() -> sell("pear")).hasMessageContaining("has been deleted");
+    }
+}
