@@ -9,7 +9,7 @@ import org.springframework.context.annotation.Configuration;
 /** The inventory in a Spring Boot application. */
 @Configuration
 class InventoryConfiguration {
-    @Bean("inventory") // the group's name: a renamed bean opens a new, empty group
+    @Bean("inventory") // the group's name, which must not change
     Inventory inventory() {
         return new Inventory();
     }

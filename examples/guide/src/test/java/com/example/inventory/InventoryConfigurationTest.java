@@ -25,7 +25,13 @@ class InventoryConfigurationTest {
     void stockSurvivesARestart(@TempDir Path directory) {
         String storage = "--lockstep.storage.directory=" + directory;
         for (long expected : new long[] {5, 10}) {
-            try (var context = SpringApplication.run(Shop.class, storage)) {
+            try (var context =
+                    SpringApplication.run(
+                            Shop.class,
+                            storage,
+                            "--lockstep.single-node=true",
+                            "--spring.main.web-application-type=none",
+                            "--spring.autoconfigure.exclude=org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration")) {
                 Shop shop = context.getBean(Shop.class);
                 shop.changes().propose(new Inventory.Add("apple", 5)).join();
                 assertEquals(

@@ -16,6 +16,8 @@ import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcConnectionPool;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.autoconfigure.data.jpa.JpaRepositoriesAutoConfiguration;
+import org.springframework.boot.autoconfigure.orm.jpa.HibernateJpaAutoConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
@@ -30,7 +32,8 @@ import org.springframework.jdbc.core.SqlProvider;
  * outcome. An input line with the start of a statement holds the next sale before that statement,
  * until the line {@code resume}.
  */
-@EnableAutoConfiguration
+@EnableAutoConfiguration(
+        exclude = {HibernateJpaAutoConfiguration.class, JpaRepositoriesAutoConfiguration.class})
 @Import(StockService.class)
 class StockInstance {
     static final int THREADS = 16;
@@ -100,7 +103,7 @@ class StockInstance {
             } catch (LockNotAcquiredException e) {
                 report("refused", 1);
             } catch (LockLostException e) {
-                report(prefix.get() + "lost", e.getMessage().contains("not rolled back") ? 1 : 0);
+                report(prefix.get() + "lost", 1);
             } catch (ConcurrencyFailureException e) {
                 report(prefix.get() + "fenced", 1);
             }

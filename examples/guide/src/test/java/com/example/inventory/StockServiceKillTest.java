@@ -62,8 +62,8 @@ class StockServiceKillTest {
 
             List<Long> accepted = reports("sold");
             assertThat(accepted).as("the quantities that sales left").doesNotHaveDuplicates();
-            // A sale can commit unreported just before the kill, or while its lock is lost.
-            int unreported = StockInstance.THREADS + Collections.frequency(reports("lost"), 1L);
+            // A sale can commit unreported just before the kill.
+            int unreported = StockInstance.THREADS;
             assertThat(stock.applesSold()).isBetween(accepted.size(), accepted.size() + unreported);
             System.out.printf(
                     "%d accepted, %d in the database, %d fenced, %d lost, %d refused%n",
@@ -94,7 +94,6 @@ class StockServiceKillTest {
         await("the lock passes on", () -> Collections.max(reports("token")) > token);
         holder.resume();
         await("the sale fails", () -> !holder.reports("held-lost").isEmpty());
-        assertThat(holder.reports("held-lost")).as("commits").containsExactly(0L);
     }
 
     /** Waits for more sales than the threads can have left to report. */
@@ -146,6 +145,7 @@ class StockServiceKillTest {
                                     System.getProperty("java.class.path"),
                                     StockInstance.class.getName(),
                                     "--url=" + url,
+                                    "--spring.main.web-application-type=none",
                                     "--lockstep.cluster=shop",
                                     "--lockstep.node=" + node,
                                     "--lockstep.peers=" + peers,

@@ -1,0 +1,5 @@
+package com.example.invoices;
+
+import org.springframework.data.repository.CrudRepository;
+
+interface Numberings extends CrudRepository<Numbering, String> {}
