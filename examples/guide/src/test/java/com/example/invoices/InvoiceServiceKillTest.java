@@ -53,7 +53,8 @@ class InvoiceServiceKillTest {
                 eventually(server::isUp);
                 JdbcTemplate sql = new JdbcTemplate(new DriverManagerDataSource(server.url));
                 sql.execute(
-                        "CREATE TABLE numbering (shop VARCHAR(9) PRIMARY KEY, issued BIGINT, version BIGINT)");
+                        "CREATE TABLE numbering (shop VARCHAR(9) PRIMARY KEY, issued BIGINT,"
+                                + " version BIGINT)");
                 sql.execute("INSERT INTO numbering VALUES ('shop', 0, 0)");
                 try {
                     for (String node : List.of("n1", "n2", "n3")) {

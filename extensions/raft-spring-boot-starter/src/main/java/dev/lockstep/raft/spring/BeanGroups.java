@@ -60,9 +60,11 @@ final class BeanGroups {
                             + created
                             + " would start empty, and no bean opens the stored groups "
                             + abandoned
-                            + ". Nothing was changed. If you have renamed a bean, give it its old name, as in @Bean(\""
+                            + ". Nothing was changed. If you have renamed a bean, give it its old"
+                            + " name, as in @Bean(\""
                             + abandoned.iterator().next()
-                            + "\"). If those groups are retired, or your own code opens them, set lockstep.retired-groups="
+                            + "\"). If those groups are retired, or your own code opens them, set"
+                            + " lockstep.retired-groups="
                             + String.join(",", abandoned));
         }
         if (!isRecorded || !last.equals(current)) {

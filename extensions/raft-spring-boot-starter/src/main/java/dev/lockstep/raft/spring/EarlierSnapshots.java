@@ -31,7 +31,10 @@ final class EarlierSnapshots {
         try {
             if (mayHaveSnapshot(connection)) {
                 throw method.unguardable(
-                        "its caller's transaction began before the lock, with an isolation level that hides later commits. Call the method before that transaction uses the database, or begin it with @Transactional(isolation = READ_COMMITTED)");
+                        "its caller's transaction began before the lock, with an isolation level"
+                                + " that hides later commits. Call the method before that transaction"
+                                + " uses the database, or begin it with @Transactional(isolation ="
+                                + " READ_COMMITTED)");
             }
         } catch (SQLException e) {
             throw new UncategorizedSQLException(method + " did not run", null, e);

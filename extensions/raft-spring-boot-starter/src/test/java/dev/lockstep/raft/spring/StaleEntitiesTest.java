@@ -181,7 +181,8 @@ class StaleEntitiesTest {
     @BeforeEach
     void openInView() {
         rival.execute(
-                "DELETE FROM Item_notes; DELETE FROM Item_bins; UPDATE Item SET parent = NULL; DELETE FROM Item");
+                "DELETE FROM Item_notes; DELETE FROM Item_bins; UPDATE Item SET parent = NULL;"
+                        + " DELETE FROM Item");
         Item basket = newItem("basket");
         basket.parts.addAll(List.of(newItem("apple"), newItem("pear")));
         transaction.executeWithoutResult(status -> entities.persist(basket));
@@ -332,13 +333,15 @@ class StaleEntitiesTest {
         Place place = find("apple").place;
         assertThat(notes).hasSize(2);
         rival.execute(
-                "UPDATE Item SET quantity = 50, shelf = 2; UPDATE Item_notes SET notes = 'z' WHERE pos = 0");
+                "UPDATE Item SET quantity = 50, shelf = 2; UPDATE Item_notes SET notes = 'z' WHERE"
+                        + " pos = 0");
 
         shop.locked("apple", () -> notes.add("shelf " + place.shelf++));
 
         assertThat(
                         rival.queryForList(
-                                "SELECT notes FROM Item_notes WHERE Item_name = 'apple' ORDER BY pos",
+                                "SELECT notes FROM Item_notes WHERE Item_name = 'apple' ORDER BY"
+                                        + " pos",
                                 String.class))
                 .containsExactly("z", "b", "shelf 2");
         assertThat(
@@ -363,7 +366,8 @@ class StaleEntitiesTest {
     @Test
     void versionFollowsTheRowUnlessTheEntityHasUnsavedChanges() {
         rival.update(
-                "INSERT INTO Invoice (shop, serial, version, total, remark) VALUES ('shop', 1, 0, 1, 'a')");
+                "INSERT INTO Invoice (shop, serial, version, total, remark) VALUES ('shop', 1, 0,"
+                        + " 1, 'a')");
         Invoice invoice = entities.find(Invoice.class, new Invoice.Key("shop", 1));
         rival.update("UPDATE Invoice SET version = 1, total = 5");
 
@@ -381,7 +385,8 @@ class StaleEntitiesTest {
     void deletedRowIsRefused() {
         assertThat(find("pear")).isNotNull();
         rival.execute(
-                "DELETE FROM Item_notes; DELETE FROM Item_bins; DELETE FROM Item WHERE name = 'pear'");
+                "DELETE FROM Item_notes; DELETE FROM Item_bins; DELETE FROM Item WHERE name ="
+                        + " 'pear'");
         assertThatThrownBy(() -> sell("pear")).hasMessageContaining("has been deleted");
     }
 }
