@@ -2,9 +2,9 @@ package dev.lockstep.raft.node;
 
 import static dev.lockstep.raft.node.ThreeHosts.get;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.model.RaftOptions;
-import dev.lockstep.raft.runtime.LoggedLines;
 import dev.lockstep.raft.spi.ForwardingStateMachine;
 import java.io.IOException;
 import java.util.List;
@@ -12,40 +12,32 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class SharedMachineTest {
-    private final LoggedLines log =
-            new LoggedLines("dev.lockstep.raft.runtime.opening.SharedMachines");
     private final ThreeHosts cluster = new ThreeHosts(RaftOptions.defaults());
     private final SumMachine machine = new SumMachine();
 
     @AfterEach
     void stop() throws IOException {
         cluster.close();
-        log.close();
-    }
-
-    /** Other tests log concurrently, so this one's groups have names of their own. */
-    private List<String> warnings() {
-        return log.warnings().stream().filter(line -> line.contains("tenant-")).toList();
     }
 
     @Test
-    void objectInSeveralGroupsIsWarnedOfOnceAndStillServes() throws Exception {
+    void objectOfAnotherGroupIsRefusedAndLeavesNothingOpen() throws Exception {
         RaftHost host = cluster.startAlone("n1");
-        for (String name : List.of("tenant-a", "tenant-b", "tenant-c")) {
-            get(host.open(name, machine).awaitReady());
-        }
-        assertThat(warnings())
-                .singleElement()
-                .asString()
-                .contains("tenant-a", "tenant-b", "SumMachine");
+        get(host.open("tenant-a", machine).awaitReady());
+
+        assertThatThrownBy(() -> host.open("tenant-b", machine))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContainingAll("tenant-a", "SumMachine", "for each group");
+
+        get(host.open("tenant-b", new SumMachine()).awaitReady());
     }
 
     @Test
     void wrappersDoNotHideASharedObject() throws IOException {
         RaftHost host = cluster.startAlone("n1");
         host.open("tenant-a", new ForwardingStateMachine(machine) {});
-        host.open("tenant-b", new ForwardingStateMachine(machine) {});
-        assertThat(warnings()).hasSize(1);
+        assertThatThrownBy(() -> host.open("tenant-b", new ForwardingStateMachine(machine) {}))
+                .hasMessageContaining("already uses");
     }
 
     @Test
@@ -56,7 +48,7 @@ class SharedMachineTest {
             group.close();
             get(group.stopped());
         }
-        assertThat(warnings()).isEmpty();
+        assertThat(host.open("tenant-c", machine).id().name()).isEqualTo("tenant-c");
     }
 
     @Test
@@ -77,6 +69,6 @@ class SharedMachineTest {
         host.open("tenant-b", new Equal());
         host.openWitness("tenant-c");
         host.openWitness("tenant-d");
-        assertThat(warnings()).isEmpty();
+        assertThat(host.groups()).hasSize(4);
     }
 }
