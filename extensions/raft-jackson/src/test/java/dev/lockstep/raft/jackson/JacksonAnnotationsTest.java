@@ -19,6 +19,8 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class JacksonAnnotationsTest {
     @Retention(RetentionPolicy.RUNTIME)
@@ -38,11 +40,27 @@ class JacksonAnnotationsTest {
     @JsonTypeName("SignIn")
     record Login(
             @JsonProperty("name") @JsonAlias("id") String user,
-            @JsonIgnore String password,
-            @JsonProperty(access = JsonProperty.Access.WRITE_ONLY) String token,
-            @Secret String pin)
+            @JsonIgnore(false) String device,
+            @JsonProperty(access = JsonProperty.Access.READ_ONLY) String token)
             implements Request {
+        @JsonIgnore
+        public boolean isGuest() {
+            return user.isEmpty();
+        }
+    }
+
+    record Ignored(@JsonIgnore String password) {}
+
+    record WriteOnly(@JsonProperty(access = JsonProperty.Access.WRITE_ONLY) String password) {}
+
+    record Bundled(@Secret String password) {}
+
+    @JsonIgnoreProperties("password")
+    record Listed(String password) {}
+
+    record OnAccessor(String password) {
         @Override
+        @JsonIgnore
         public String password() {
             return password;
         }
@@ -90,9 +108,23 @@ class JacksonAnnotationsTest {
                 .containsExactlyInAnyOrder(
                         "@JsonIgnoreProperties on Request",
                         "@JsonEnumDefaultValue on Role.GUEST",
-                        "@JsonIgnore on Login.password",
-                        "The attribute access of @JsonProperty on Login.token",
-                        "@Secret on Login.pin");
+                        "@JsonIgnore on Login.device",
+                        "@JsonIgnore on Login.isGuest()",
+                        "The attribute access of @JsonProperty on Login.token");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            classes = {
+                Ignored.class,
+                WriteOnly.class,
+                Bundled.class,
+                Listed.class,
+                OnAccessor.class
+            })
+    void hiddenComponentIsRefused(Class<?> type) {
+        assertThatThrownBy(() -> JsonCodecs.of(type))
+                .hasMessageContainingAll(".password", "separate record");
     }
 
     @Test
