@@ -93,6 +93,11 @@ final class RollingDeploy {
         }
     }
 
+    /** Returns the samples that were never applied, because the previous release refuses them. */
+    Set<Payload> newCommands() {
+        return newCommands;
+    }
+
     private void findNewCommands() {
         NotDone refusal = null;
         for (Payload command : commands) {

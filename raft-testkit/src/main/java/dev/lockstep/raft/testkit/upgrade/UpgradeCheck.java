@@ -132,7 +132,8 @@ public final class UpgradeCheck<C, Q> {
      * and rolls it back. Each step stops one host, starts it with the other release, and waits
      * until it is ready. The samples run while the host is down, and again with it as the leader,
      * followed by the next timer. A sample that the previous release refuses counts as a new
-     * command: it is proposed only while a host runs that release, so it must be held back.
+     * command: it is proposed only while a host runs that release, so it must be held back. A
+     * command that has gained a field also needs a sample that leaves it at its default.
      *
      * <p>Throughout, each replica's results, events and state must equal those of the previous
      * release after the same commands, and each release must restore the other's snapshots.
@@ -178,7 +179,10 @@ public final class UpgradeCheck<C, Q> {
             Baseline baseline =
                     new Baseline(
                             from, to, queries, comparesResults ? codecs.results() : null, readers);
-            new RollingDeploy(cluster, from, to, commands, baseline).run();
+            RollingDeploy deploy = new RollingDeploy(cluster, from, to, commands, baseline);
+            deploy.run();
+            ChangedCommands.requireOldForms(
+                    older.get(), newer.get(), codecs.commands(), commands, deploy.newCommands());
         } finally {
             QuietLogging.setQuiet(wasQuiet);
         }
