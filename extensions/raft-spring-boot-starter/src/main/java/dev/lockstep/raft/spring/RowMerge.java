@@ -84,6 +84,7 @@ final class RowMerge {
         if (type instanceof CollectionType collection) {
             return loaded[i] instanceof PersistentCollection<?> own
                     && own.wasInitialized()
+                    && !(keepsOwnValues && elements(collection, own).hasOnlyOwnValues())
                     && row instanceof PersistentCollection<?> stored
                     && elements(collection, own).merge(stored, !isSame(own, values[i]));
         } else if (isEmbedded(type) && loaded[i] != null && values[i] != null && row != null) {
@@ -110,6 +111,9 @@ final class RowMerge {
         } else if (isUnchanged(type, loaded[i], values[i])) {
             values[i] = adopt(type, current);
             loaded[i] = type.deepCopy(values[i], session.getFactory());
+            return true;
+        } else if (type.isEntityType() && isEqual(type, values[i], current)) {
+            loaded[i] = values[i]; // the other side of the association has saved the change
             return true;
         } else if (keepsOwnValues || isLob(current)) {
             return false;
@@ -157,7 +161,9 @@ final class RowMerge {
      * stored.
      */
     boolean isEqual(Type type, @Nullable Object one, @Nullable Object other) {
-        if (one == null
+        if (isEmbedded(type) && (one == null || other == null)) {
+            return type.isEqual(one, other, session.getFactory()); // empty ones load as null
+        } else if (one == null
                 || other == null
                 || isLob(one)
                 || LazyPropertyInitializer.UNFETCHED_PROPERTY.equals(one)) {

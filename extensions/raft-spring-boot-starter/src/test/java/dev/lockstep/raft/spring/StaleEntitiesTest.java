@@ -17,7 +17,10 @@ import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
 import jakarta.persistence.IdClass;
 import jakarta.persistence.JoinColumn;
+import jakarta.persistence.ManyToOne;
 import jakarta.persistence.OneToMany;
+import jakarta.persistence.OneToOne;
+import jakarta.persistence.OrderBy;
 import jakarta.persistence.OrderColumn;
 import jakarta.persistence.PostLoad;
 import jakarta.persistence.Transient;
@@ -34,6 +37,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.hibernate.Session;
+import org.hibernate.annotations.SQLRestriction;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -114,6 +118,54 @@ class StaleEntitiesTest {
         }
     }
 
+    @Entity(name = "Team")
+    static class Team {
+        @Id String name = "team";
+        @Embedded Badge badge = new Badge();
+
+        @OneToMany(mappedBy = "team")
+        @OrderBy("score")
+        List<Player> ranking = new ArrayList<>();
+
+        @OneToMany(mappedBy = "team")
+        Set<Player> players = new HashSet<>();
+
+        @OneToOne(mappedBy = "captainOf")
+        Player captain;
+
+        @ElementCollection List<Badge> badges = new ArrayList<>();
+    }
+
+    @Entity(name = "Player")
+    @SQLRestriction("retired = false")
+    static class Player {
+        @Id int id;
+        String nickname;
+        int score;
+        boolean retired;
+
+        @ManyToOne(cascade = CascadeType.PERSIST)
+        Team team;
+
+        @OneToOne Team captainOf;
+
+        @Override
+        public boolean equals(Object other) {
+            return other instanceof Player player && nickname.equals(player.nickname);
+        }
+
+        @Override
+        public int hashCode() {
+            return nickname.hashCode();
+        }
+    }
+
+    @Embeddable
+    static class Badge {
+        String title;
+        Instant awarded;
+    }
+
     public static class TextConverter implements AttributeConverter<StringBuilder, String> {
         @Override
         public String convertToDatabaseColumn(StringBuilder text) {
@@ -153,7 +205,12 @@ class StaleEntitiesTest {
         unit.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
         unit.setManagedTypes(
                 PersistenceManagedTypes.of(
-                        Item.class.getName(), Place.class.getName(), Invoice.class.getName()));
+                        Item.class.getName(),
+                        Place.class.getName(),
+                        Invoice.class.getName(),
+                        Team.class.getName(),
+                        Player.class.getName(),
+                        Badge.class.getName()));
         unit.setJpaPropertyMap(Map.of("hibernate.hbm2ddl.auto", "create-only"));
         unit.afterPropertiesSet();
         factory = unit.getObject();
@@ -182,7 +239,8 @@ class StaleEntitiesTest {
     void openInView() {
         rival.execute(
                 "DELETE FROM Item_notes; DELETE FROM Item_bins; UPDATE Item SET parent = NULL;"
-                        + " DELETE FROM Item");
+                        + " DELETE FROM Item; DELETE FROM Player; DELETE FROM Team_badges;"
+                        + " DELETE FROM Team; DELETE FROM Invoice");
         Item basket = newItem("basket");
         basket.parts.addAll(List.of(newItem("apple"), newItem("pear")));
         transaction.executeWithoutResult(status -> entities.persist(basket));
@@ -388,5 +446,117 @@ class StaleEntitiesTest {
                 "DELETE FROM Item_notes; DELETE FROM Item_bins; DELETE FROM Item WHERE name ="
                         + " 'pear'");
         assertThatThrownBy(() -> sell("pear")).hasMessageContaining("has been deleted");
+    }
+
+    /** Returns a team with the players 1 to 3, as a request loads it. */
+    private Team team() {
+        rival.execute(
+                "INSERT INTO Team (name) VALUES ('team'); INSERT INTO Player (id, nickname, score,"
+                        + " retired, team_name) SELECT x, 'p' || x, x, false, 'team' FROM"
+                        + " SYSTEM_RANGE(1, 3); INSERT INTO Team_badges (Team_name, title) VALUES"
+                        + " ('team', 'cup')");
+        return entities.find(Team.class, "team");
+    }
+
+    @Test
+    void emptyEmbeddableStays() {
+        Team team = new Team();
+        transaction.executeWithoutResult(status -> entities.persist(team));
+
+        assertThat(shop.<Badge>locked("team", () -> team.badge)).isNotNull();
+    }
+
+    @Test
+    void associationThatTheOtherSideHasSavedIsNoConflict() {
+        Team team = team();
+        request(
+                true,
+                () -> {
+                    team.captain = entities.find(Player.class, 1);
+                    team.captain.captainOf = team;
+                    entities.flush();
+                    assertThat(shop.<Integer>locked("team", () -> team.captain.id)).isEqualTo(1);
+                });
+    }
+
+    @Test
+    void loopOverACollectionVisitsEveryElement() {
+        for (Player player : team().ranking) {
+            shop.locked("player", () -> player.team = null);
+        }
+        assertThat(rival.queryForList("SELECT id FROM Player WHERE team_name IS NULL")).hasSize(3);
+    }
+
+    @Test
+    void orderedListFollowsTheDatabase() {
+        Team team = team();
+        assertThat(team.ranking.get(0).id).isEqualTo(1);
+        rival.update("UPDATE Player SET score = 9 WHERE id = 1");
+
+        assertThat(shop.<Integer>locked("team", () -> team.ranking.get(0).id)).isEqualTo(2);
+    }
+
+    @Test
+    void setFindsAnElementWhoseKeyHasChanged() {
+        Team team = team();
+        Player player = team.players.iterator().next();
+        rival.update("UPDATE Player SET nickname = 'new ' || nickname");
+
+        assertThat(shop.<Boolean>locked("team", () -> team.players.contains(player))).isTrue();
+    }
+
+    @Test
+    void heldElementStaysInItsRefreshedCollection() {
+        Badge cup = team().badges.get(0);
+        rival.update("INSERT INTO Team_badges (Team_name, title) VALUES ('team', 'medal')");
+
+        shop.locked("team", () -> cup.title = "league");
+
+        assertThat(rival.queryForList("SELECT title FROM Team_badges", String.class))
+                .containsExactlyInAnyOrder("league", "medal");
+    }
+
+    @Test
+    void roundedElementOfThisTransactionIsKept() {
+        Team team = new Team();
+        Badge cup = new Badge();
+        cup.awarded = Instant.ofEpochSecond(1, 123_456_789);
+        team.badges.add(cup);
+        request(
+                true,
+                () -> {
+                    entities.persist(team);
+                    entities.flush();
+                    shop.locked("team", () -> cup.title = "cup");
+                });
+
+        assertThat(rival.queryForList("SELECT title FROM Team_badges", String.class))
+                .containsExactly("cup");
+    }
+
+    @Test
+    void rowThatTheRequestHasHiddenCanBeRestored() {
+        Player player = team().ranking.get(0);
+        request(true, () -> player.retired = true);
+
+        shop.locked("player", () -> player.retired = false);
+
+        assertThat(rival.queryForList("SELECT id FROM Player WHERE retired")).isEmpty();
+    }
+
+    @Test
+    void rowThatAnotherHasHiddenIsRefused() {
+        assertThat(team().ranking).hasSize(3);
+        rival.update("UPDATE Player SET retired = true WHERE id = 1");
+
+        assertThatThrownBy(() -> sell("apple")).hasMessageContaining("has been deleted");
+    }
+
+    @Test
+    void deletedRowIsDetachedIfThatDetachesNoOther() {
+        Player player = team().ranking.get(0);
+        rival.update("DELETE FROM Player WHERE id = 1");
+
+        assertThat(shop.<Boolean>locked("player", () -> entities.contains(player))).isFalse();
     }
 }
