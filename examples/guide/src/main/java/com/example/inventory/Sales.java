@@ -17,7 +17,7 @@ final class Sales extends RocksStateMachine<Sales.Change, String, Long> {
     /** Enables version 2, converts some rows, and returns their number. */
     record EnableV2() implements Change {}
 
-    /** The previous release has only {@code V1}, so it refuses a store that holds {@code V2}. */
+    /** The previous release lacks this table, so it refuses a store that has its row. */
     enum Version {
         V1,
         V2

@@ -116,6 +116,7 @@ final class SqliteStore implements LogStore {
             db.put("cleared " + group, true);
             db.delete("fault " + group);
             db.delete("difference " + group);
+            db.delete("hash " + group);
             sync();
             snapshots.deleteAll(group);
         }
@@ -195,6 +196,18 @@ final class SqliteStore implements LogStore {
         } catch (IOException | UncheckedIOException e) {
             return new Fault(Fault.Code.STORAGE_FAILED, "a peer's boot was not recorded: " + e);
         }
+    }
+
+    @Override
+    public synchronized void recordHash(GroupId group, Payload record) throws IOException {
+        db.put("hash " + group, HexFormat.of().formatHex(record.toByteArray()));
+        db.commit();
+    }
+
+    @Override
+    public synchronized Payload recordedHash(GroupId group) {
+        String record = db.get("hash " + group);
+        return record == null ? Payload.EMPTY : Payload.wrap(HexFormat.of().parseHex(record));
     }
 
     @Override

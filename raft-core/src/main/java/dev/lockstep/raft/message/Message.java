@@ -15,6 +15,7 @@ public sealed interface Message
                 RequestReadIndex,
                 ReadIndexReply,
                 ForwardProposal,
+                ForwardRead,
                 ProposalReply,
                 RequestChange,
                 CountCopies,

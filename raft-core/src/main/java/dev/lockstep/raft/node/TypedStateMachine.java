@@ -3,6 +3,7 @@ package dev.lockstep.raft.node;
 import dev.lockstep.raft.model.HeldBack;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.runtime.apply.WrapperProbe;
 import dev.lockstep.raft.runtime.proposal.TimerValidation;
 import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.spi.Command;
@@ -43,6 +44,7 @@ public abstract class TypedStateMachine<C, Q, R> implements PublishingStateMachi
     /** Creates a state machine that uses the same codecs as its clients. */
     protected TypedStateMachine(Codecs<C, Q, R> codecs) {
         this.codecs = Objects.requireNonNull(codecs, "codecs");
+        WrapperProbe.onCreation();
     }
 
     /**
@@ -163,6 +165,9 @@ public abstract class TypedStateMachine<C, Q, R> implements PublishingStateMachi
 
     @Override
     public final Payload query(Payload query) {
+        if (WrapperProbe.isProbe(query, this)) {
+            return Payload.EMPTY;
+        }
         Decoded<Q> last = declined;
         declined = null;
         return encode(

@@ -8,6 +8,7 @@ import dev.lockstep.raft.message.CheckCommands;
 import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.ForwardProposal;
+import dev.lockstep.raft.message.ForwardRead;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ProposalReply;
@@ -34,6 +35,7 @@ class LaneTest {
                     new ProposalReply(1, 1, ProposalReply.Outcome.DONE, 1, Payload.EMPTY),
                     new EntryCopy(ENTRY),
                     new CheckCommands(1, List.of(Payload.EMPTY)),
+                    new ForwardRead(1, 1, Payload.EMPTY),
                     SnapshotChunk.NONE,
                     new CompressedChunk(
                             new SnapshotId(ENTRY.position(), 9, 0), 0, 9, Payload.of("zlib")));
@@ -42,6 +44,7 @@ class LaneTest {
     void messagesWithPayloadsNeverUseTheControlLane() {
         assertThat(LARGE.stream().map(Lane::of))
                 .containsExactly(
+                        Lane.LOG,
                         Lane.LOG,
                         Lane.LOG,
                         Lane.LOG,

@@ -138,7 +138,7 @@ class StoreGuaranteesTest {
                 lookForRoom isFull limitBytes usedBytes isFreeing volumes recordCapabilities
                 recordedCapabilities suspend interrupted keepDiverged openDiverged writesConcurrently
                 usableBytes bytesPerSecond throttle connectUnlisted maxMessageBytes
-                certificateChain trustedAuthorities findings
+                certificateChain trustedAuthorities findings recordHash recordedHash
                 """;
 
         assertThat(

@@ -81,7 +81,7 @@ public final class JsonCodecs {
      * @since 0.10
      */
     public static <T> Codec<T> ofEvents(Class<T> type, ValueType<?>... valueTypes) {
-        return new JsonFormat<>(type, Purpose.RESULT, List.of(valueTypes));
+        return new JsonFormat<>(type, Purpose.EVENT, List.of(valueTypes));
     }
 
     /**

@@ -16,7 +16,7 @@ import java.util.TreeMap;
  */
 record Outline(Map<String, Integer> roots, List<Node> nodes) {
     private static final JsonFormat<Outline> FORMAT =
-            new JsonFormat<>(Outline.class, Purpose.RESULT);
+            new JsonFormat<>(Outline.class, Purpose.EVENT);
 
     static final String RECORD = "record";
     static final String SEALED = "sealed interface";

@@ -10,13 +10,21 @@ enum Purpose {
     REQUEST,
 
     /**
-     * A result, or an event of {@link JsonCodecs#ofEvents}. Null is allowed, because a failure to
-     * encode it would halt the replica.
+     * A result. Null is allowed, because a failure to encode it would halt the replica. Zeros are
+     * written, so that a reader of another release can tell them from components that are missing.
      */
     RESULT,
 
+    /** An event of {@link JsonCodecs#ofEvents}: like a result, with the bytes of a request. */
+    EVENT,
+
     /** The state. Null is allowed, and collections keep their {@link Order}. */
     STATE;
+
+    /** Returns whether no replica computes its state from such a value. */
+    boolean isOutput() {
+        return this == RESULT || this == EVENT;
+    }
 
     /** Returns whether the limits against hostile requests apply to what this thread decodes. */
     boolean isLimited() {

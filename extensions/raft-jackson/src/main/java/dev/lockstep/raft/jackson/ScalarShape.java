@@ -307,7 +307,7 @@ final class ScalarShape<T> extends Shape {
     String checkedText(Object value, Purpose purpose) {
         String text = purpose == Purpose.STATE ? text(value) : format.apply(type.cast(value));
         if (syntax == Syntax.CHECKED_STRING
-                && purpose != Purpose.RESULT
+                && !purpose.isOutput()
                 && !parse.apply(text).equals(value)) {
             throw new IllegalArgumentException(
                     "the text of a "

@@ -76,7 +76,7 @@ class StateArraysTest {
             Items items) {}
 
     private <S extends Record> SnapshotSource snapshot(S state, long heapBytes) {
-        return new JsonState<>(formatOf(state), () -> state)
+        return new JsonState<>(formatOf(state), () -> state, false)
                 .snapshot(new ArrayStore.Limits(heapBytes, directory));
     }
 
@@ -164,7 +164,7 @@ class StateArraysTest {
     @Test
     void snapshotAndHashDoNotCopyLargeArraysOnTheHeap() throws IOException {
         Everywhere state = everywhere(randomArrays(7, 4 << 20));
-        var stored = new JsonState<>(formatOf(state), () -> state);
+        var stored = new JsonState<>(formatOf(state), () -> state, false);
         long before = allocatedBytes();
 
         long unusedHash = stored.capture().getAsLong();

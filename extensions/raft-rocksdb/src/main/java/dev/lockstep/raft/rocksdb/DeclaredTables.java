@@ -77,8 +77,7 @@ final class DeclaredTables {
             LOG.warn(
                     "{} scans the table '{}', whose keys are JSON. They sort as text, with"
                             + " components in alphabetical order and 10 before 9, so the order is"
-                            + " not that of the keys, and a range or prefix can miss rows or include"
-                            + " others. Use Table.keyOf for a record, or else Table.LONG or"
+                            + " not that of the keys. If it matters, use Table.keyOf for a record, or else Table.LONG or"
                             + " Table.STRING. Existing rows need a migration: let commands move"
                             + " them to a table with another name",
                     owner.getName(),

@@ -2,6 +2,7 @@ package dev.lockstep.raft.rocksdb;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
+import dev.lockstep.raft.runtime.request.LenientCodec;
 import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.spi.DescribedFormat;
 import java.nio.ByteBuffer;
@@ -22,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Table<K, V> {
     /**
-     * Encodes text as UTF-8, which orders it by code point. An unpaired surrogate becomes "?", with
-     * a warning.
+     * Encodes text as UTF-8, which orders it by code point. An unpaired surrogate is kept, as the
+     * three bytes of its code point.
      */
     public static final Codec<String> STRING = new TextCodec();
 
@@ -45,8 +46,13 @@ public final class Table<K, V> {
     private Table(String name, Codec<K> keys, Codec<V> values) {
         this.name = name;
         this.prefix = (name.isEmpty() ? "" : name + "/").getBytes(StandardCharsets.UTF_8);
-        this.keys = Objects.requireNonNull(keys, "keys");
-        this.values = Objects.requireNonNull(values, "values");
+        this.keys = strict(Objects.requireNonNull(keys, "keys"));
+        this.values = strict(Objects.requireNonNull(values, "values"));
+    }
+
+    @SuppressWarnings("unchecked") // the codec for rows has the same type
+    private static <T> Codec<T> strict(Codec<T> codec) {
+        return codec instanceof LenientCodec<?> lenient ? (Codec<T>) lenient.forRows() : codec;
     }
 
     /**
@@ -179,7 +185,21 @@ public final class Table<K, V> {
 
     KeyRange range(@Nullable K from, @Nullable K to) {
         return new KeyRange(
-                from == null ? prefix : encodeKey(from),
-                to == null ? KeyRange.startingWith(prefix).to() : encodeKey(to));
+                from == null ? prefix : encodeBound(from),
+                to == null ? KeyRange.startingWith(prefix).to() : encodeBound(to));
+    }
+
+    byte[] encodeBound(K key) {
+        byte[] bound = encodeKey(key);
+        if (hasJsonKeys(bound)) {
+            throw new IllegalArgumentException(
+                    "the keys of the table '"
+                            + name
+                            + "' are JSON, which sorts 10 before 9, so a range or prefix would miss"
+                            + " rows. Filter a scan of the whole table, or page through it with"
+                            + " where().after(key). For ranges, let commands move the rows to a"
+                            + " table with Table.keyOf, Table.LONG or Table.STRING");
+        }
+        return bound;
     }
 }

@@ -2,6 +2,7 @@ package dev.lockstep.raft.core.divergence;
 
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.core.state.RoleTransitions;
+import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.message.StateVerdict;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.StateHash;
@@ -26,6 +27,18 @@ public final class DivergenceGuard {
     public DivergenceGuard(Environment env, RoleTransitions transitions) {
         this.env = env;
         this.transitions = transitions;
+    }
+
+    /** Compares the hash of a replay with the one that the replica had at the same index. */
+    public static Standing standingOfReplay(StateHash replayed, StateHash recorded) {
+        // Another log means that a restore or a recovery has replaced the history.
+        if (replayed.log() != recorded.log() || !HashRound.areComparable(replayed, recorded)) {
+            return Standing.UNCOMPARED;
+        }
+        return HashRound.difference(replayed, recorded) != null
+                        || SplitParts.willDiffer(replayed, recorded)
+                ? Standing.DIFFERS
+                : Standing.CLEARED;
     }
 
     public boolean isDistrusted() {

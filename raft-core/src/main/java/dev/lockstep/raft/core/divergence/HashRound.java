@@ -1,11 +1,13 @@
 package dev.lockstep.raft.core.divergence;
 
 import dev.lockstep.raft.core.event.Effect.StatesCompared.Outcome;
+import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.message.StateReport;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.model.StateHash.Part;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -104,6 +106,18 @@ final class HashRound {
                 .orElse(null);
     }
 
+    /** Returns how many states there are that all differ from each other. */
+    int countStates() {
+        List<StateHash> states = new ArrayList<>();
+        for (StateHash hash : reports.values()) {
+            if (hasMachine(hash)
+                    && states.stream().allMatch(each -> difference(hash, each) != null)) {
+                states.add(hash);
+            }
+        }
+        return states.size();
+    }
+
     boolean sessionsDiffer() {
         return unschemed().mapToLong(Part.SESSIONS::of).distinct().count() > 1;
     }
@@ -135,17 +149,26 @@ final class HashRound {
                 && reports.values().stream().allMatch(hash -> hash.parts().isEmpty());
     }
 
-    /** Returns the hashes with which a majority of the full voters agrees up to a part. */
+    /**
+     * Returns the hashes with which a majority of the full voters agrees up to a part. Replicas
+     * that are all known to differ prove nothing: they may have replayed with the same release.
+     */
     List<StateHash> majorities(Membership membership, Part part) {
         return reports.values().stream()
                 .filter(
                         candidate -> {
                             Predicate<StateHash> agrees = hash -> agree(hash, candidate, part);
-                            return isMajority(membership.voters(), agrees)
+                            return (part == Part.LOG || hasTrusted(agrees))
+                                    && isMajority(membership.voters(), agrees)
                                     && (!membership.isJoint()
                                             || isMajority(membership.outgoing(), agrees));
                         })
                 .toList();
+    }
+
+    private boolean hasTrusted(Predicate<StateHash> agrees) {
+        return messages.values().stream()
+                .anyMatch(each -> each.standing() != Standing.DIFFERS && agrees.test(each.hash()));
     }
 
     private static boolean agree(StateHash one, StateHash other, Part part) {

@@ -41,7 +41,7 @@ public final class Health {
     private Standing standing = Standing.CLEARED;
     private long openedIndex;
     private boolean mayHaveHash;
-    private boolean hashThrows;
+    private boolean withholdsResults;
 
     public final TransferBackoff transfers;
     public final DiskMonitor disk;
@@ -138,9 +138,13 @@ public final class Health {
         mayHaveHash = now;
     }
 
-    /** Records that the state machine's hash threw when the replica opened. */
-    public void hashThrew() {
-        hashThrows = true;
+    /** Returns whether the replica answers nothing itself, because it awaits its comparison. */
+    public boolean withholdsResults() {
+        return withholdsResults;
+    }
+
+    public void withholdsResults(boolean now) {
+        withholdsResults = now;
     }
 
     /** Returns the index at which the replica opened, or 0 without an opening comparison. */
@@ -163,12 +167,10 @@ public final class Health {
     /**
      * Neither priority nor balancing may choose a replica whose state may be found to differ. A
      * learner's priority only tells the leader that its promotion need not wait for a comparison.
-     * If its hash throws, a comparison would show nothing.
      */
     public int reportedPriority(Membership members, boolean hasSeenCommands) {
         boolean isInDoubt = standing == Standing.PENDING && hasSeenCommands;
-        boolean isUnclearedLearner =
-                standing != Standing.CLEARED && !hashThrows && !members.isVoter(env.self());
+        boolean isUnclearedLearner = standing != Standing.CLEARED && !members.isVoter(env.self());
         return isInDoubt || isUnclearedLearner ? 0 : env.options().electionPriority();
     }
 

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class CommandTracker {
     private final @Nullable Predicate<Entry> isUpkeep;
     private boolean hasSeen;
+    private long latestTerm;
 
     /**
      * Creates a tracker that has seen no command.
@@ -35,10 +36,14 @@ public final class CommandTracker {
     }
 
     public void inspect(Entry entry) {
-        if (!hasSeen
-                && (entry.kind() == EntryKind.COMMAND
-                        || entry.kind() == EntryKind.SESSION_COMMAND)) {
-            hasSeen = isUpkeep == null || !isUpkeep.test(entry);
+        if (entry.kind() == EntryKind.COMMAND || entry.kind() == EntryKind.SESSION_COMMAND) {
+            hasSeen = hasSeen || isUpkeep == null || !isUpkeep.test(entry);
+            latestTerm = entry.term();
         }
+    }
+
+    /** Returns the term of the command that was inspected last, or 0. */
+    public long latestTerm() {
+        return latestTerm;
     }
 }

@@ -20,6 +20,11 @@ public final class KnownLeader {
 
     private @Nullable ReplicaId replica;
     private long heardNanos;
+
+    /** The last other leader that was heard, and its term. */
+    private @Nullable ReplicaId latestOther;
+
+    private long latestOtherTerm;
     private boolean cutOff;
 
     /** The leader that resigned in this term, or null. */
@@ -47,6 +52,11 @@ public final class KnownLeader {
         return replica;
     }
 
+    /** Returns who led a term, if that was the last other leader, and otherwise this replica. */
+    public ReplicaId leaderOf(long term) {
+        return latestOther != null && latestOtherTerm == term ? latestOther : env.self();
+    }
+
     /**
      * Returns whether the leader was heard within the minimum election timeout and is not
      * suspected.
@@ -71,6 +81,8 @@ public final class KnownLeader {
         heardNanos = env.now();
         if (!from.equals(replica)) {
             replica = from;
+            latestOther = from;
+            latestOtherTerm = terms.current();
             cutOff = false;
             if (hint != null) {
                 hint.leaderKnown();

@@ -8,8 +8,6 @@ import java.util.function.LongSupplier;
 
 /** Decides when a replica asks for its standing, and when it has waited too long. */
 final class PollSchedule {
-    /** After this many election timeouts without a response, the request counts as dropped. */
-    private static final int SILENT_TIMEOUTS = 3;
 
     /**
      * Bounds the wait, beyond this replica's own hash, for a voter that responds but never reports.
@@ -23,8 +21,7 @@ final class PollSchedule {
     private EventLoop.Cancellation next = () -> {};
     private long pauseNanos;
 
-    // Sums of the intervals between polls, so that a pause of this process does not count.
-    private long silentNanos;
+    /** A sum of the intervals between polls, so that a pause of this process does not count. */
     private long pendingNanos;
 
     // When to ask for another comparison, and how often that has been done.
@@ -61,17 +58,12 @@ final class PollSchedule {
         next.cancel();
     }
 
-    /** Adds the last pause to the waits. The time of this replica's own hash does not count. */
+    /** Adds the last pause to the wait, which starts anew after an own hash or an election. */
     void countPause(boolean hasLeader, boolean isHashing) {
-        pendingNanos = isHashing ? 0 : pendingNanos + pauseNanos;
-        silentNanos = hasLeader ? silentNanos + pauseNanos : 0;
+        pendingNanos = isHashing || !hasLeader ? 0 : pendingNanos + pauseNanos;
         if (isHashing) {
             retryNanos = Math.max(retryNanos, clock.getAsLong() + timeoutNanos());
         }
-    }
-
-    void heardLeader() {
-        silentNanos = 0;
     }
 
     void restartWait() {
@@ -80,10 +72,6 @@ final class PollSchedule {
 
     boolean isOverdue() {
         return pendingNanos > PENDING_TIMEOUTS * timeoutNanos();
-    }
-
-    boolean isLeaderSilent() {
-        return silentNanos > SILENT_TIMEOUTS * timeoutNanos();
     }
 
     /** Returns whether to ask for another comparison now, because a replica has missed one. */

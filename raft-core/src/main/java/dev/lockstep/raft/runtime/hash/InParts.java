@@ -16,24 +16,15 @@ public interface InParts extends LongSupplier {
     /**
      * Computes the hash of each part, by a key that identifies the part in every release. Two
      * releases that have applied the same commands correctly must agree on each key that both
-     * return. It is called after {@link #getAsLong}, under the same rules, but only when a replica
-     * opens or the replicas' schemes differ.
+     * return. It is called after {@link #getAsLong}, under the same rules, but not for every
+     * comparison.
      */
     Map<Long, Long> parts();
 
     /**
-     * Identifies the contents of the snapshot that the state machine has last written or restored,
-     * or that there is none. The default, 0, means unknown.
-     */
-    default long snapshotId() {
-        return 0;
-    }
-
-    /**
-     * Returns the parts that the restored snapshot lacked, and that later commands have filled only
-     * in the values that they have added. A voter that opens with such a part counts as differing
-     * while another voter lacks the part and has another {@link #snapshotId}. It is called after
-     * {@link #parts}.
+     * Returns the parts that were empty in the restored snapshot, and that commands have filled. A
+     * replica that opens with such a part counts as differing while a voter lacks the part. It is
+     * called after {@link #parts}.
      */
     default List<SplitPart> splitParts() {
         return List.of();

@@ -6,13 +6,24 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result so far of a replica's opening comparison.
  *
- * @param cause why the state has not been compared, or which split parts a differing state has;
- *     otherwise null
+ * @param cause why the state has not been compared, or what may explain its difference; otherwise
+ *     null
  * @param scheme that of the hash which has differed, if one has
  */
 public record ComparisonStatus(Standing standing, @Nullable String cause, long scheme) {
     public static final ComparisonStatus PENDING = new ComparisonStatus(Standing.PENDING, null, 0);
     public static final ComparisonStatus CLEARED = new ComparisonStatus(Standing.CLEARED, null, 0);
+
+    /** Has a reserved scheme, so that the record on disk tells it from other differences. */
+    public static final ComparisonStatus REPLAY_DIFFERS = differs(0x7265_706c_6179L);
+
+    public boolean isOfReplay() {
+        return standing == Standing.DIFFERS && scheme == REPLAY_DIFFERS.scheme;
+    }
+
+    public ComparisonStatus because(String explanation) {
+        return new ComparisonStatus(standing, explanation, scheme);
+    }
 
     public static ComparisonStatus differs(long scheme) {
         return new ComparisonStatus(Standing.DIFFERS, null, scheme);
@@ -33,15 +44,13 @@ public record ComparisonStatus(Standing standing, @Nullable String cause, long s
         return switch (standing) {
             case PENDING -> "waits for its state to be compared with the other replicas'";
             case DIFFERS ->
-                    "has a state that differs from the other replicas'"
-                            + (cause == null
-                                    ? ""
-                                    : " (or will differ, if this release has added "
-                                            + cause
-                                            + ": only the commands after this host's snapshot have"
-                                            + " filled it)")
-                            + ", so it votes but"
-                            + " serves no read, and no write unless another replica leads. If this"
+                    "has a state that differs from "
+                            + (isOfReplay()
+                                    ? "the one that it had at the same index before its restart"
+                                    : "the other replicas'")
+                            + (cause == null ? "" : " (" + cause + ")")
+                            + ", so it votes but serves no read or event, and no write unless"
+                            + " another replica leads. If this"
                             + " host runs a new release, roll it back. If this state is right or"
                             + " the other host is lost, restart the host once with"
                             + " compare-state-on-open=false; a release that only computes"

@@ -164,8 +164,8 @@ public final class StatusPublisher {
                             + nodes
                             + " has not reported a comparable hash so far";
             case NO_MAJORITY ->
-                    "no majority agrees, so none halts, and responses can be wrong"
-                            + " unless only one of them answers. Look for a release that changes a"
+                    "no majority agrees, so none halts, and only the replicas with one of"
+                            + " the states answer. Look for a release that changes a"
                             + " command's effect, or for nondeterminism in apply, such as a clock"
                             + " or a random value";
             case OUTVOTED ->
@@ -177,8 +177,8 @@ public final class StatusPublisher {
             case NEEDED_FOR_QUORUM ->
                     "a majority agrees against "
                             + nodes
-                            + ", which keeps running because the quorum needs it. Its responses"
-                            + " can be wrong. Restore the other voters, and keep every directory"
+                            + ", which keeps running because the quorum needs it, but"
+                            + " answers nothing. Restore the other voters, and keep every directory"
                             + " until you know which side is right";
             case AGREED, RESULTS_DIFFER -> "";
         };

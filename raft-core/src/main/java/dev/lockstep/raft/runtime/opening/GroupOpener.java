@@ -17,6 +17,7 @@ import dev.lockstep.raft.runtime.apply.DurableMachineState;
 import dev.lockstep.raft.runtime.apply.DurableStateOpener;
 import dev.lockstep.raft.runtime.apply.StoreCondition;
 import dev.lockstep.raft.runtime.apply.WitnessStateMachine;
+import dev.lockstep.raft.runtime.comparison.RecordedHash;
 import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.logging.Loggers;
@@ -246,10 +247,15 @@ public final class GroupOpener {
         return recovered;
     }
 
+    /** What the log thread has read besides the replica. */
+    private record Stored(CommandTracker commands, RecordedHash hash) {}
+
     /** Continues with a recovered replica. Called on the log loop. */
     private void onRecovered(RecoveredReplica replica, Request request) {
-        CommandTracker commands =
-                StoredCommands.find(store, request.group(), replica, request.machine());
+        Stored stored =
+                new Stored(
+                        StoredCommands.find(store, request.group(), replica, request.machine()),
+                        new RecordedHash(store, request.group(), host.receiveLoop()::execute));
         OptionalLong differed = writer.faults().difference(request.group());
         request.handle()
                 .context()
@@ -260,7 +266,7 @@ public final class GroupOpener {
                                 : ComparisonStatus.CLEARED);
         if (request.machine() instanceof DurableStateMachine durable) {
             Executor apply = request.handle().context().applyQueue();
-            Runnable open = () -> openState(replica, commands, durable, request);
+            Runnable open = () -> openState(replica, stored, durable, request);
             if (durable instanceof CheckpointStateMachine) {
                 // A download that the previous replica is still publishing looks like a leftover.
                 host.receiveLoop()
@@ -274,7 +280,7 @@ public final class GroupOpener {
                 apply.execute(open);
             }
         } else {
-            request.handle().context().turn().post(() -> start(replica, commands, null, request));
+            request.handle().context().turn().post(() -> start(replica, stored, null, request));
         }
     }
 
@@ -282,10 +288,7 @@ public final class GroupOpener {
      * Checks the durable state against the log before the core starts. Runs on the apply thread.
      */
     private void openState(
-            RecoveredReplica found,
-            CommandTracker commands,
-            DurableStateMachine machine,
-            Request request) {
+            RecoveredReplica found, Stored stored, DurableStateMachine machine, Request request) {
         if (request.isClosed()) {
             return;
         }
@@ -299,15 +302,9 @@ public final class GroupOpener {
             request.handle()
                     .context()
                     .turn()
-                    .post(
-                            () ->
-                                    start(
-                                            found.withOwnState(state.reached()),
-                                            commands,
-                                            state,
-                                            request));
+                    .post(() -> start(found.withOwnState(state.reached()), stored, state, request));
         } catch (StoreFullException e) {
-            waitForSpace(request, e, () -> openState(found, commands, machine, request));
+            waitForSpace(request, e, () -> openState(found, stored, machine, request));
         } catch (StorageException e) {
             if (e.fault().code() == Fault.Code.LOG_REVERTED) {
                 // The store is the only evidence, and the log's other groups have none.
@@ -356,7 +353,7 @@ public final class GroupOpener {
     /** Starts the replica on its core loop, or fails its queued requests. */
     private void start(
             RecoveredReplica recovered,
-            CommandTracker commands,
+            Stored stored,
             @Nullable DurableMachineState state,
             Request request) {
         // A fault of the directory may have been found since the replica was recovered.
@@ -373,7 +370,7 @@ public final class GroupOpener {
                             request.founders(),
                             request.others(),
                             request.source(),
-                            commands,
+                            stored.commands(),
                             options,
                             request.seed(),
                             clock.nanoTime());
@@ -392,6 +389,7 @@ public final class GroupOpener {
                             request.handle().callers(),
                             request.machine(),
                             state,
+                            stored.hash(),
                             request.snapshotLoop(),
                             request.handle().lifecycle().listeners().after(listener));
             SnapshotMeta snapshot = recovered.snapshot();
@@ -402,6 +400,7 @@ public final class GroupOpener {
             } else if (state != null) {
                 replica.checkStore();
             }
+            replica.reads().comparison.open();
         } catch (Throwable e) {
             JvmErrors.rethrow(e);
             notOpened(request.handle(), OpeningFaults.notLoaded(group, recovered, e), e);

@@ -44,7 +44,13 @@ public final class EventFeed {
     private long skippedIndex;
 
     private final PrefixIndex<Poll> parked = new PrefixIndex<>();
+
+    /** The index up to which events are served. It stands still while they are withheld. */
     private volatile long appliedIndex;
+
+    private long publishedIndex;
+    private boolean isWithheld;
+    private volatile @Nullable NotDone difference;
     private volatile @Nullable NotDone failure;
     private volatile @Nullable NotDone removal;
     private boolean wasMember;
@@ -185,11 +191,15 @@ public final class EventFeed {
 
     /** Adds the events of the next command that has any. */
     synchronized void publish(EventBatch batch) {
-        if (batch.index() <= appliedIndex) {
+        if (batch.index() <= publishedIndex) {
             return; // a durable store was rebuilt from an older snapshot
         }
         long keptBytes = buffer().sizeBytes();
         long addedBytes = buffer().add(batch);
+        publishedIndex = batch.index();
+        if (isWithheld) {
+            return;
+        }
         unreportedBytes += addedBytes;
         appliedIndex = batch.index();
         for (PublishedEvent event : batch.events()) {
@@ -207,21 +217,50 @@ public final class EventFeed {
 
     /** Records that all events up to the index have been published. */
     public synchronized void applied(long index) {
-        appliedIndex = Math.max(appliedIndex, index);
-        scheduleProgress();
+        publishedIndex = Math.max(publishedIndex, index);
+        if (!isWithheld) {
+            appliedIndex = publishedIndex;
+            scheduleProgress();
+        }
+    }
+
+    /** Sets whether calls wait for new events, because the state has not been compared. */
+    public synchronized void withhold(boolean withholds) {
+        isWithheld = withholds;
+        long before = appliedIndex;
+        if (!withholds && before < publishedIndex) {
+            appliedIndex = publishedIndex;
+            wake(parked.all(), before);
+        }
+    }
+
+    /** Fails calls while the state differs. The events of that time are never served. */
+    public synchronized void refuse(@Nullable NotDone cause) {
+        if (cause == null && difference != null) {
+            dropThrough(publishedIndex);
+        }
+        difference = cause;
+        if (cause != null) {
+            failParked(cause);
+        }
     }
 
     /** Records that the state has reached the index without running the commands up to it. */
     public synchronized void skipTo(long index) {
-        long before = appliedIndex;
-        if (index > before) {
-            skippedIndex = index;
-            if (buffer != null) {
-                buffer.skipTo(index);
-            }
-            appliedIndex = index;
-            wake(parked.all(), before);
+        if (index > publishedIndex) {
+            dropThrough(index);
         }
+    }
+
+    private void dropThrough(long index) {
+        long before = appliedIndex;
+        skippedIndex = index;
+        if (buffer != null) {
+            buffer.skipTo(index);
+        }
+        publishedIndex = index;
+        appliedIndex = index;
+        wake(parked.all(), before);
     }
 
     /** Serves calls that have no matching event up to {@code quietIndex}. */
@@ -298,6 +337,9 @@ public final class EventFeed {
         buffer = null;
         skippedIndex = 0;
         appliedIndex = 0;
+        publishedIndex = 0;
+        isWithheld = false;
+        difference = null;
         unreportedBytes = 0;
         wasMember = false;
         removal = null;
@@ -315,7 +357,7 @@ public final class EventFeed {
     }
 
     private @Nullable NotDone refusal() {
-        return failure == null ? removal : failure;
+        return failure != null ? failure : removal != null ? removal : difference;
     }
 
     private void requireServing() {

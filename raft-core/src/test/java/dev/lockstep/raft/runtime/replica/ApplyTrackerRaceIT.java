@@ -31,7 +31,7 @@ class ApplyTrackerRaceIT {
                             null,
                             null,
                             context.options());
-            tracker = new ApplyTracker(driver, context, null, hash -> {});
+            tracker = new ApplyTracker(driver, context, null, () -> null);
             tracker.startAfter(1); // as after a follower's batch that nothing awaits
             assertTrue(group.coreLoop.isIdle());
         }

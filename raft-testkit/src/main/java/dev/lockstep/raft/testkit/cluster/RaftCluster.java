@@ -431,6 +431,8 @@ public final class RaftCluster implements AutoCloseable {
      * Stops all hosts and deletes their files.
      *
      * @throws UncheckedIOException if a host cannot be stopped or a file cannot be deleted
+     * @throws AssertionError if a simulated cluster has refused a snapshot, because a restore would
+     *     have changed its state
      */
     @Override
     public void close() {
@@ -451,8 +453,8 @@ public final class RaftCluster implements AutoCloseable {
                                 },
                                 trouble));
         hosts.clear();
-        attempt(() -> environment.close(filesKept), trouble);
         attempt(stores::delete, trouble);
+        attempt(() -> environment.close(filesKept), trouble);
         if (trouble.getSuppressed().length > 0) {
             throw new UncheckedIOException("the cluster did not close cleanly", trouble);
         }

@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.runtime.apply.WrapperProbe;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.StateMachine;
@@ -57,6 +58,7 @@ final class SimulatedEnvironment implements Environment {
     private IntSupplier coreLoops = () -> 2;
     private int processCount;
     private boolean hasSleeper;
+    private @Nullable String unfaithfulSnapshot;
 
     /** The state of a node that survives restarts. */
     private static final class Machine {
@@ -81,6 +83,7 @@ final class SimulatedEnvironment implements Environment {
         thread = new TestThread(time, this::stuck);
         network = new SimulatedNetwork(time, MessageCodec.BY_REFERENCE);
         safety = new SafetyChecker(time::fail);
+        safety.refuseUnfaithfulSnapshots(problem -> unfaithfulSnapshot = problem);
         for (NodeId node : nodes) {
             peers.add(new PeerAddress(node, "simulated", FIRST_PORT + peers.size()));
             machines.put(node, new Machine(time, node, safety));
@@ -303,6 +306,7 @@ final class SimulatedEnvironment implements Environment {
             StateMachine machine,
             Function<StateMachine, RaftGroup> opener) {
         NodeId node = host.identity().node();
+        WrapperProbe.check(machine); // the host sees only the watcher
         thread.enter();
         try {
             return opener.apply(machine(node).safety.watch(GroupId.of(group), node, machine));
@@ -342,6 +346,9 @@ final class SimulatedEnvironment implements Environment {
     @Override
     public void close(boolean keep) {
         thread.close();
+        if (unfaithfulSnapshot != null) {
+            throw new AssertionError(unfaithfulSnapshot);
+        }
     }
 
     @Override

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
 import java.io.IOException;
 import java.util.List;
@@ -70,6 +71,26 @@ abstract class FaultCases extends StorageCases {
         store().remove(GROUP);
         reopen();
         assertEquals(none, store().recordedDifference(GROUP), "LogStore.remove must clear it");
+    }
+
+    @Test
+    void hashLastsUntilItIsReplacedOrTheReplicaIsRemoved() throws Exception {
+        append(GROUP, List.of());
+        store().sync();
+        Payload latest = Payload.of("short");
+        store().recordHash(GROUP, Payload.of("a longer record"));
+        store().recordHash(GROUP, latest);
+        Assumptions.assumeTrue(
+                store().recordedHash(GROUP).size() > 0,
+                "implement LogStore.recordHash, or a restart of all hosts may rewrite their state");
+
+        reopen();
+        assertEquals(latest, store().recordedHash(GROUP), "it must survive a restart");
+        assertEquals(Payload.EMPTY, store().recordedHash(OTHER), "it must spare other groups");
+
+        store().remove(GROUP);
+        reopen();
+        assertEquals(Payload.EMPTY, store().recordedHash(GROUP), "LogStore.remove must clear it");
     }
 
     @Test

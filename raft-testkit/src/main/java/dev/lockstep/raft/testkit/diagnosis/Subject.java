@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.testkit.machine.Faithfulness;
 import dev.lockstep.raft.testkit.machine.OwnedMachines;
 import java.util.HashSet;
 import java.util.List;
@@ -101,6 +102,7 @@ public final class Subject implements AutoCloseable {
         try (Subject experiments = forExperiments()) {
             spotCheck(new Trials(experiments, log, queries, snapshotIndexes), snapshot.size());
         }
+        Faithfulness.require(fresh.machine());
     }
 
     private static void spotCheck(Trials trials, int snapshotBytes) {

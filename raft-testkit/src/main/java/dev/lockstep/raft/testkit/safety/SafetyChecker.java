@@ -8,9 +8,11 @@ import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.RaftListener;
+import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.spi.Storage;
 import dev.lockstep.raft.testkit.check.SafetyBreach;
+import dev.lockstep.raft.testkit.machine.Faithfulness;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -38,6 +40,7 @@ public final class SafetyChecker {
     private final Consumer<String> sometimes;
     private long elections;
     private boolean comparesResults = true;
+    private @Nullable Consumer<String> unfaithful;
 
     /** Creates a checker that only throws on a violation. */
     public SafetyChecker() {
@@ -70,6 +73,19 @@ public final class SafetyChecker {
      */
     public void allowResultChange() {
         comparesResults = false;
+    }
+
+    /** Makes a snapshot fail if a restore would change its state, and reports the reason. */
+    public void refuseUnfaithfulSnapshots(Consumer<String> listener) {
+        unfaithful = listener;
+    }
+
+    @Nullable String refusalOf(SnapshotSource source) {
+        String refusal = unfaithful == null ? null : Faithfulness.problemOf(source);
+        if (unfaithful != null && refusal != null) {
+            unfaithful.accept(refusal);
+        }
+        return refusal;
     }
 
     /** Returns the listener for a host's next start. Call it once per start. */

@@ -189,6 +189,16 @@ final class WatchedLogStore implements LogStore {
     }
 
     @Override
+    public void recordHash(GroupId group, Payload record) throws IOException {
+        store.recordHash(group, record);
+    }
+
+    @Override
+    public Payload recordedHash(GroupId group) {
+        return store.recordedHash(group);
+    }
+
+    @Override
     public void recordCapabilities(Payload record) throws IOException {
         store.recordCapabilities(record);
     }

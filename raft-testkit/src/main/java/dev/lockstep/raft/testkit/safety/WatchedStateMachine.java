@@ -69,9 +69,13 @@ class WatchedStateMachine extends TransparentMachine {
     public SnapshotSource snapshot() {
         long applied = record.appliedBy(node);
         SnapshotSource source = super.snapshot();
+        String refusal = checker.refusalOf(source);
         return new SnapshotSource() {
             @Override
             public void writeTo(DataOutputStream out) throws IOException {
+                if (refusal != null) {
+                    throw new IOException(refusal);
+                }
                 out.writeLong(applied);
                 source.writeTo(out);
             }

@@ -8,6 +8,7 @@ import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.ComparableState;
 import dev.lockstep.raft.testkit.diagnosis.Output;
 import dev.lockstep.raft.testkit.diagnosis.Values;
+import dev.lockstep.raft.testkit.machine.Faithfulness;
 import dev.lockstep.raft.testkit.machine.OwnedMachines;
 import dev.lockstep.raft.testkit.upgrade.Recording.Call;
 import java.util.List;
@@ -63,6 +64,9 @@ record Verification(
                     "replaying the commands and restoring the snapshot give different states, so"
                             + " replicas would diverge"
                             + found.get());
+        }
+        if (!replayed.isDurable()) {
+            Faithfulness.require(replayed.machine());
         }
         Formats formats = new Formats(replayed.machine(), codecs);
         formats.requireCompatible(recording.formats(), !comparesValues);

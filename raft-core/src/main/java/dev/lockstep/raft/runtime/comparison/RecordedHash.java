@@ -1,0 +1,113 @@
+package dev.lockstep.raft.runtime.comparison;
+
+import dev.lockstep.raft.core.divergence.DivergenceGuard;
+import dev.lockstep.raft.message.Standing;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.StateHash;
+import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.spi.LogStore;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.LongBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * The latest hash of a state from which a replica has answered. The next process must reach the
+ * same hash when it replays that index, even if all other replicas have changed alike. Confined to
+ * the core loop.
+ *
+ * <p>The record consists of 8-byte numbers: the version, the index, the log's hash, the scheme and
+ * the state's hash, and then the key and hash of each part.
+ */
+public final class RecordedHash {
+    private static final Logger LOG = Loggers.of(RecordedHash.class);
+    private static final long VERSION = 1;
+    private static final int HEADER_NUMBERS = 5;
+
+    private final LogStore store;
+    private final GroupId group;
+    private final Executor writer;
+    private final AtomicReference<@Nullable Payload> unwritten = new AtomicReference<>();
+
+    /** The hash of the previous process, until the replay has been checked. */
+    private @Nullable StateHash earlier;
+
+    /** Reads the record. Called on the log thread. */
+    public RecordedHash(LogStore store, GroupId group, Executor writer) {
+        this.store = store;
+        this.group = group;
+        this.writer = writer;
+        this.earlier = decode(store.recordedHash(group).asByteBuffer().asLongBuffer());
+    }
+
+    @Nullable StateHash earlier() {
+        return earlier;
+    }
+
+    /** Compares a hash with that of the previous process, or returns null for another index. */
+    @Nullable Standing check(StateHash hash) {
+        StateHash expected = earlier;
+        if (expected == null || expected.index() != hash.index()) {
+            return null;
+        }
+        earlier = null;
+        return DivergenceGuard.standingOfReplay(hash, expected);
+    }
+
+    /** Clears the record, because an operator has accepted the state. */
+    void forget() {
+        if (earlier != null) {
+            earlier = null;
+            write(Payload.EMPTY);
+        }
+    }
+
+    void record(StateHash hash) {
+        ByteBuffer bytes =
+                ByteBuffer.allocate((HEADER_NUMBERS + 2 * hash.parts().size()) * Long.BYTES);
+        bytes.putLong(VERSION).putLong(hash.index()).putLong(hash.log()).putLong(hash.scheme());
+        bytes.putLong(StateHash.Part.MACHINE.of(hash));
+        hash.parts().forEach((key, part) -> bytes.putLong(key).putLong(part));
+        write(Payload.wrap(bytes.array()));
+    }
+
+    private void write(Payload record) {
+        if (unwritten.getAndSet(record) == null) {
+            writer.execute(this::writeLatest);
+        }
+    }
+
+    private void writeLatest() {
+        Payload record = unwritten.getAndSet(null);
+        try {
+            if (record != null) {
+                store.recordHash(group, record);
+            }
+        } catch (IOException | IllegalStateException e) { // the log reports a full or failed disk
+            LOG.debug("{}: the state hash was not recorded, so an older one stays", group, e);
+        }
+    }
+
+    private static @Nullable StateHash decode(LongBuffer numbers) {
+        if (numbers.remaining() < HEADER_NUMBERS || numbers.get() != VERSION) {
+            return null;
+        }
+        long index = numbers.get();
+        long log = numbers.get();
+        long scheme = numbers.get();
+        long hash = numbers.get();
+        Map<Long, Long> parts = new HashMap<>();
+        while (numbers.remaining() >= 2) {
+            parts.put(numbers.get(), numbers.get());
+        }
+        return scheme == 0
+                ? new StateHash(index, log, 0, true, hash, 0, 0, parts)
+                : new StateHash(index, log, 0, false, 0, scheme, hash, parts);
+    }
+}
