@@ -10,11 +10,8 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.runtime.LoggedLines;
-import dev.lockstep.raft.runtime.hash.InParts;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
-import dev.lockstep.raft.spi.ForwardingStateMachine;
-import dev.lockstep.raft.spi.StateHasher;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import java.io.DataInputStream;
@@ -22,7 +19,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -262,40 +258,35 @@ class NewComponentDeployTest {
         assertReadyAndEqual();
     }
 
-    @Test
-    void passesWithoutSnapshots() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void stopsWithEqualSnapshotsOrWithoutAny(boolean hasSnapshots) {
         start(NewComponentDeployTest::old);
-        assertPasses(NewComponentDeployTest::dating);
-    }
-
-    @Test
-    void passesWithEqualSnapshots() {
-        start(NewComponentDeployTest::old);
-        replicas.forEach(node -> on(node).snapshot().join());
-        sell(2);
-        assertPasses(NewComponentDeployTest::dating);
-    }
-
-    @Test
-    void passesWithAWarningIfEveryCommandOverwritesTheComponent() {
-        startWithStaggeredSnapshots();
-        try (LoggedLines log = new LoggedLines(JsonStateMachine.class, Level.WARN)) {
-            assertPasses(
-                    () -> next((state, seat) -> new Next(sell(state, seat, false).sales(), seat)));
-            assertThat(log.messages()).isNotEmpty().allMatch(line -> line.startsWith("Next.last "));
+        if (hasSnapshots) {
+            replicas.forEach(node -> on(node).snapshot().join());
         }
+        sell(2);
+        assertStopsAndRollsBack("n1");
+        assertReadyAndEqual();
     }
 
     @Test
-    void passesIfCommandsKeepUpdatingSomeRecords() {
+    void stopsForATopLevelComponent() {
         startWithStaggeredSnapshots();
-        assertPasses(
-                () ->
-                        next(
-                                (state, seat) -> {
-                                    state.sales().set(0, new Sale(1, Optional.of(seat)));
-                                    return sell(state, seat, false);
-                                }));
+        deploy("n1", next((state, seat) -> new Next(sell(state, seat, false).sales(), seat)));
+        assertThat(notReady("n1").toString()).contains("Next.last");
+    }
+
+    @Test
+    void stopsIfAllHostsRestartTogether() {
+        startWithStaggeredSnapshots();
+        replicas.forEach(cluster::stop);
+        for (String node : replicas) {
+            cluster.start(node);
+            open(node, dating());
+        }
+        cluster.pass(Duration.ofSeconds(10));
+        replicas.forEach(node -> assertThat(notReady(node).toString()).contains("Sale.soldAt"));
     }
 
     @Test
@@ -307,41 +298,6 @@ class NewComponentDeployTest {
             assertPasses(NewComponentDeployTest::switched);
             assertThat(log.messages()).isEmpty();
         }
-    }
-
-    @Test
-    void passesBesideHostsThatDoNotIdentifyTheirSnapshots() {
-        start(() -> withoutSnapshotId(old()));
-        replicas.forEach(node -> on(node).snapshot().join());
-        sell(2);
-        assertPasses(NewComponentDeployTest::dating);
-    }
-
-    /** Hashes as Lockstep 0.9 does. */
-    private static StateMachine withoutSnapshotId(StateMachine machine) {
-        record Parts(InParts state) implements InParts {
-            @Override
-            public long getAsLong() {
-                return state.getAsLong();
-            }
-
-            @Override
-            public Map<Long, Long> parts() {
-                return state.parts();
-            }
-        }
-        record Hasher(long scheme, StateHasher hasher) implements StateHasher {
-            @Override
-            public InParts capture() {
-                return new Parts((InParts) hasher.capture());
-            }
-        }
-        return new ForwardingStateMachine(machine) {
-            @Override
-            public StateHasher stateHasher() {
-                return new Hasher(machine.stateHasher().scheme(), machine.stateHasher());
-            }
-        };
     }
 
     @Test

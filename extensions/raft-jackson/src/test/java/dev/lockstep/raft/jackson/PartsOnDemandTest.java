@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Replicas hash in parts only while their types differ. */
 class PartsOnDemandTest {
@@ -121,21 +123,28 @@ class PartsOnDemandTest {
     }
 
     @Test
-    void unchangedReleaseIsNeverHashedInParts() {
+    void readinessOfAnUnchangedReleaseNeedsNoParts() {
         startWith(1);
-        cluster.nodes().forEach(node -> deploy(node, old()));
-        add(1);
-        assertThat(hashesInParts).isZero();
+        int before = hashesInParts;
+        cluster.stop("n3");
+        cluster.start("n3");
+        open("n3", old());
+        on("n3").awaitReady().join();
+        assertThat(hashesInParts).isEqualTo(before);
     }
 
-    @Test
-    void partsEndWithTheDeploy() {
+    @ParameterizedTest
+    @ValueSource(longs = {1, 2})
+    void replayWithOtherTypesIsCheckedInTheRecordedParts(long factor) {
         startWith(1);
-        cluster.nodes().forEach(node -> deploy(node, next(1)));
-        int duringDeploy = hashesInParts;
-        add(1);
-        deploy("n3", next(1));
-        assertThat(hashesInParts).isPositive().isEqualTo(duringDeploy);
+        cluster.nodes().forEach(cluster::stop);
+        for (String node : cluster.nodes()) {
+            cluster.start(node);
+            open(node, next(factor));
+        }
+        cluster.pass(Duration.ofSeconds(10));
+        assertThat(cluster.nodes())
+                .allMatch(node -> cluster.host(node).health().isReady() == (factor == 1));
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
 import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonTypeName;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -148,13 +150,36 @@ class ResultChangesTest {
     }
 
     @Test
-    void renamedComponentIsReportedBecauseTheOldReleaseReadsZero() {
+    void renamedComponentCannotBeDecodedAndIsReported() {
         var previous = new Release<>(Cents.Balance.class, new Cents.Balance(500));
         var next = new Release<>(Amount.Balance.class, new Amount.Balance(500));
+        Payload zero = next.codecs().results().encode(new Amount.Balance(0));
+
+        assertThatThrownBy(() -> previous.codecs().results().decode(zero))
+                .hasMessageContaining("@JsonProperty");
         assertThat(warnings(() -> next.check().rollFrom(previous)))
-                .singleElement()
-                .asString()
-                .contains("no longer has the component /Balance/cents", "@JsonProperty");
+                .anyMatch(line -> line.contains("no longer has the component /Balance/cents"));
+    }
+
+    @Test
+    void rowsOfAResultCodecSkipNothingAndStoreNoZeros() {
+        Codec<Cents.Balance> rows = new JsonFormat<>(Cents.Balance.class, Purpose.RESULT).forRows();
+
+        assertThat(rows.encode(new Cents.Balance(0)).asString()).isEqualTo("{\"Balance\":{}}");
+        assertThatThrownBy(() -> rows.decode(Payload.of("{\"Balance\":{\"amount\":5}}")))
+                .hasMessageContaining("amount");
+    }
+
+    @Test
+    void zeroBesideANewComponentAndNullBesideAnAddedNullableAreDecoded() {
+        record Old(long price, String note) {}
+        @JsonTypeName("Old")
+        record Next(long price, @Nullable String note, int added) {}
+        Codec<Old> old = JsonCodecs.of(String.class, String.class, Old.class).results();
+        Codec<Next> next = JsonCodecs.of(String.class, String.class, Next.class).results();
+
+        assertThat(old.decode(next.encode(new Next(0, null, 7)))).isEqualTo(new Old(0, null));
+        assertThat(next.decode(old.encode(new Old(0, null)))).isEqualTo(new Next(0, null, 0));
     }
 
     @Test
@@ -178,7 +203,7 @@ class ResultChangesTest {
 
     @Test
     void skippedValueMayHaveAnyShapeButMustBeWellFormed() {
-        Codec<First.Result> results = FIRST.codecs().results();
+        Codec<First.Result> results = JsonCodecs.ofEvents(First.Result.class);
         for (String value : List.of("null", "1.5", "\"}\"", "[[1],{}]", "{\"seats\":[7]}")) {
             assertThat(results.decode(Payload.of("{\"Sold\":{\"a\":" + value + ",\"z\":1}}")))
                     .isEqualTo(EMPTY);

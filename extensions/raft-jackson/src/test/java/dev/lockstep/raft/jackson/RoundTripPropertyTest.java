@@ -182,7 +182,8 @@ class RoundTripPropertyTest {
             for (List<Integer> last : List.of(List.<Integer>of(), List.of(1))) {
                 Codec<Chain> codec = new JsonFormat<>(Chain.class, purpose);
                 Chain chain = new Chain(Optional.empty(), last);
-                for (int depth = (purpose == Purpose.STATE ? 1 : 2) + last.size();
+                int lists = purpose == Purpose.RESULT ? 1 : last.size(); // it writes an empty one
+                for (int depth = (purpose == Purpose.STATE ? 1 : 2) + lists;
                         depth < (purpose == Purpose.REQUEST ? 100 : 1000);
                         depth++) {
                     chain = new Chain(Optional.of(chain), List.of());

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.rocksdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
 import dev.lockstep.raft.model.Payload;
@@ -98,9 +99,11 @@ class DeclaredTablesTest {
                     .singleElement()
                     .asString()
                     .contains("without declaring it");
-            assertThat(warningsOf(() -> newView(batch).scan(json, key, null)))
-                    .as("known from a bound")
-                    .anyMatch(warning -> warning.contains("keys are JSON"));
+            assertThatThrownBy(() -> newView(batch).scan(json, key, null))
+                    .hasMessageContaining("Table.keyOf");
+            assertThatThrownBy(() -> newView(batch).scanPrefix(json, key))
+                    .hasMessageContaining("Table.keyOf");
+            assertThat(newView(batch).scan(json.where().after(key))).as("a page").isEmpty();
             batch.put(json, json.encodeKey(key), 0, json.encodeValue("row"));
             assertThat(warningsOf(() -> newView(batch).scan(json).forEach(row -> {})))
                     .as("known from a row")

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
+import dev.lockstep.raft.runtime.request.LenientCodec;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
@@ -206,10 +207,34 @@ class TableCheckTest {
     }
 
     @Test
-    void recordIsDroppedWhileItsTableIsNotDeclared() throws IOException {
-        run(fill(free, "free"), free);
+    void tableMustStayDeclaredUntilItIsEmpty() throws IOException {
+        run(tx -> tx.put(free, key(0), "free"), free);
+        halts("the table 'plans' has rows");
+        halts("the table 'plans' has rows");
+
+        starts(Table.of("plans", Table.BYTES, Table.BYTES));
+        run(tx -> tx.delete(free, key(0)), free);
         run(tx -> tx.put(both, key(0), "paid"));
         starts(free);
+    }
+
+    @Test
+    void lenientCodecSkipsNothingInRows() throws IOException {
+        record Lenient(Codec<String> forRows)
+                implements Codec<String>, LenientCodec<Codec<String>> {
+            @Override
+            public Payload encode(String value) {
+                return Payload.of(value);
+            }
+
+            @Override
+            public String decode(Payload bytes) {
+                return "";
+            }
+        }
+        run(tx -> tx.put(both, key(0), "paid"), both);
+
+        halts("unknown word paid", Table.of("plans", Table.STRING, new Lenient(new Words("free"))));
     }
 
     @Test

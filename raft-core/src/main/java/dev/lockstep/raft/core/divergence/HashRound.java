@@ -149,16 +149,13 @@ final class HashRound {
                 && reports.values().stream().allMatch(hash -> hash.parts().isEmpty());
     }
 
-    /**
-     * Returns the hashes with which a majority of the full voters agrees up to a part. Replicas
-     * that are all known to differ prove nothing: they may have replayed with the same release.
-     */
+    /** Returns the hashes with which a majority of the full voters agrees up to a part. */
     List<StateHash> majorities(Membership membership, Part part) {
         return reports.values().stream()
                 .filter(
                         candidate -> {
                             Predicate<StateHash> agrees = hash -> agree(hash, candidate, part);
-                            return (part == Part.LOG || hasTrusted(agrees))
+                            return (part == Part.LOG || !isRefuted(candidate))
                                     && isMajority(membership.voters(), agrees)
                                     && (!membership.isJoint()
                                             || isMajority(membership.outgoing(), agrees));
@@ -166,9 +163,18 @@ final class HashRound {
                 .toList();
     }
 
-    private boolean hasTrusted(Predicate<StateHash> agrees) {
-        return messages.values().stream()
-                .anyMatch(each -> each.standing() != Standing.DIFFERS && agrees.test(each.hash()));
+    /**
+     * Returns whether a replay that has contradicted its earlier hash gave this state, and no
+     * replica that serves has it. Any number of replicas may have replayed with the same release.
+     */
+    boolean isRefuted(StateHash hash) {
+        List<StateReport> alike =
+                messages.values().stream()
+                        .filter(each -> agree(each.hash(), hash, Part.MACHINE))
+                        .toList();
+        return alike.stream().anyMatch(each -> each.openedIndex() == StateReport.REPLAY_DIFFERS)
+                && alike.stream()
+                        .allMatch(each -> each.standing().compareTo(Standing.UNCOMPARED) < 0);
     }
 
     private static boolean agree(StateHash one, StateHash other, Part part) {

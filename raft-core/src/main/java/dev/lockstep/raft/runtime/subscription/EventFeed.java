@@ -195,7 +195,7 @@ public final class EventFeed {
             return; // a durable store was rebuilt from an older snapshot
         }
         long keptBytes = buffer().sizeBytes();
-        long addedBytes = buffer().add(batch);
+        long addedBytes = buffer().add(batch, isWithheld && difference == null);
         publishedIndex = batch.index();
         if (isWithheld) {
             return;
@@ -234,11 +234,13 @@ public final class EventFeed {
         }
     }
 
-    /** Fails calls while the state differs. The events of that time are never served. */
+    /** Discards the events so far, which a state that differed has published. */
+    public synchronized void dropAll() {
+        dropThrough(publishedIndex);
+    }
+
+    /** Fails calls with a cause while the state differs. */
     public synchronized void refuse(@Nullable NotDone cause) {
-        if (cause == null && difference != null) {
-            dropThrough(publishedIndex);
-        }
         difference = cause;
         if (cause != null) {
             failParked(cause);

@@ -26,7 +26,7 @@ class EventBufferRaceIT {
         private boolean missedSilently;
 
         public EvictAndRead() {
-            buffer.add(new EventBatch(1, List.of(new PublishedEvent("t", Payload.EMPTY))));
+            buffer.add(new EventBatch(1, List.of(new PublishedEvent("t", Payload.EMPTY))), false);
         }
 
         @Override

@@ -23,7 +23,7 @@ class EventMemoryTest {
         buffers.add(buffer);
         Payload data = Payload.wrap(new byte[bytes]);
         for (int index = 1; index <= batches; index++) {
-            buffer.add(new EventBatch(index, List.of(new PublishedEvent("topic", data))));
+            buffer.add(new EventBatch(index, List.of(new PublishedEvent("topic", data))), false);
         }
         return buffer;
     }

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.testkit.upgrade;
 
 import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
@@ -216,8 +217,22 @@ final class RollingDeploy {
     }
 
     private void awaitReady(String node) {
-        await(node + " becomes ready", group.on(node).awaitReady());
+        CompletableFuture<Long> ready = group.on(node).awaitReady();
+        waitUntil(node + " becomes ready", () -> ready.isDone() || difference(node) != null);
+        HostFinding difference = difference(node);
+        if (!ready.isDone() && difference != null) {
+            running.forEach(baseline::compare); // tells more than two hashes
+            throw new AssertionError(difference.message());
+        }
+        await(node + " becomes ready", ready);
         waitUntil(node + " reports that it is ready", () -> cluster.host(node).health().isReady());
+    }
+
+    private @Nullable HostFinding difference(String node) {
+        return cluster.host(node).findings().stream()
+                .filter(finding -> "STATES_DIFFER".equals(finding.code()))
+                .findAny()
+                .orElse(null);
     }
 
     private void compare() {

@@ -447,6 +447,11 @@ class StorageMistakesTest {
                         "recordDifference",
                         call -> call.<OptionalLong>arg(1).isEmpty() ? null : call.proceed()),
                 of(
+                        "hashLastsUntilItIsReplacedOrTheReplicaIsRemoved",
+                        "must spare other groups",
+                        "recordedHash",
+                        call -> Payload.of("short")),
+                of(
                         "differenceSurvivesACrash",
                         "survive a crash",
                         "recordedDifference",

@@ -359,23 +359,12 @@ class DivergenceSimulationTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "1, 1, false",
-        "0, 0, false",
-        "1, 2, false",
-        "1, 0, false",
-        "1, -1, false",
-        "-1, 1, false",
-        "-1, -1, false",
-        "1, 1, true"
-    })
-    void harmlessRestartOrImpossibleComparisonIsReadyAtOnce(
-            long before, long after, boolean fails) {
+    @CsvSource({"1, 1", "0, 0", "1, 2", "1, 0", "1, -1", "-1, 1", "-1, -1"})
+    void harmlessRestartOrImpossibleComparisonIsReadyAtOnce(long before, long after) {
         scheme = before;
         start(3);
         scheme = after;
-        hashFails = fails;
-        step = before == after && !fails ? 1 : 2;
+        step = before == after ? 1 : 2;
 
         assertThat(becomesReady(follower(), 1_000)).isTrue();
     }

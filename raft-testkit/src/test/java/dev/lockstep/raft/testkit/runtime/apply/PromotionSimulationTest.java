@@ -251,7 +251,6 @@ class PromotionSimulationTest {
         "3, HASHER, NONE, 0",
         "3, NONE, HASHER, 0",
         "3, HASHER, OTHER_VERSION, 0",
-        "3, HASHER, THROWS, 0",
         "3, THROWS, HASHER, 0"
     })
     void correctReplicaWaitsForAtMostOneHash(int voters, Hash old, Hash next, long cost) {
@@ -323,24 +322,12 @@ class PromotionSimulationTest {
         start(3, 1);
         hash = next;
 
-        assertThat(votesWithin(addVoter(), 3_000)).isTrue();
+        assertThat(votesWithin(addVoter(), 3_000)).isEqualTo(old == Hash.PLAIN_THROWS);
 
         cluster.nodes().forEach(cluster::kill);
         cluster.nodes().forEach(cluster::start);
         pass(10_000);
         assertThat(cluster.nodes()).allMatch(node -> group.on(node).status().fault() == null);
-    }
-
-    @Test
-    void learnerWhoseHashThrowsCausesNoComparison() {
-        hash = Hash.PLAIN;
-        start(3, 1);
-        hash = Hash.PLAIN_THROWS;
-        plainHashes = 0;
-
-        assertThat(votesWithin(addVoter(), PROMPT_MILLIS)).isTrue();
-
-        assertThat(plainHashes).as("only the learner's").isEqualTo(1);
     }
 
     @ParameterizedTest

@@ -40,6 +40,7 @@ class VouchedAnswersTest {
     private Consumer<Duration> sleeper;
     private Duration hashCost = Duration.ZERO;
     private long total;
+    private boolean isRepaired;
 
     // The release that the next replica runs.
     private long step = 1;
@@ -54,7 +55,7 @@ class VouchedAnswersTest {
         @Override
         public Payload apply(Command command, EventSink events) {
             sum += ownStep;
-            events.publish("sum", Payload.EMPTY);
+            events.publish("sum", command.payload());
             return Payload.of(sum);
         }
 
@@ -91,7 +92,7 @@ class VouchedAnswersTest {
         public LongSupplier capture() {
             long copy = sum;
             return () -> {
-                if (fails) {
+                if (fails && !isRepaired) {
                     throw new IllegalStateException("no hash");
                 }
                 if (!hashCost.isZero()) {
@@ -253,7 +254,89 @@ class VouchedAnswersTest {
         step = 1;
         restart(cluster.nodes());
         cluster.nodes().forEach(node -> group.on(node).awaitReady().join());
+        assertThat(group.on("n1").nextEvents("sum", 0).join().batches()).hasSize(1);
         cluster.nodes().forEach(this::assertServes);
+    }
+
+    @Test
+    void hostWithoutARecentHashDoesNotClearTheOthers() {
+        open(3, 1);
+        String absent = follower();
+        cluster.stop(absent);
+        write("n3");
+        cluster.pass(Duration.ofSeconds(3));
+        cluster.nodes().stream().filter(node -> !node.equals(absent)).forEach(cluster::stop);
+        step = 2;
+
+        cluster.nodes().forEach(cluster::start);
+
+        cluster.pass(Duration.ofSeconds(10));
+        cluster.nodes().forEach(this::assertRefuses);
+    }
+
+    @Test
+    void slowHashesOfManyGroupsFailNoCall() {
+        start(1, 1);
+        List<ReplicatedGroup<Till>> groups = new ArrayList<>();
+        for (int i = 0; i < 20; i++) {
+            groups.add(cluster.open("other" + i, Till::new));
+            groups.get(i).onLeader().propose(Payload.EMPTY).join();
+        }
+        cluster.pass(Duration.ofSeconds(10));
+        hashCost = SLOW;
+
+        restart(cluster.nodes());
+
+        for (ReplicatedGroup<Till> each : groups) {
+            assertThat(each.on("n1").propose(Payload.EMPTY).join().asLong()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void subscriberOfAPendingReplicaLosesNoEvent() {
+        start(3, 1);
+        hashCost = SLOW;
+        String node = follower();
+        restart(List.of(node));
+        List<Long> events = new ArrayList<>();
+        var unused = group.on(node).subscribe("sum", 0, batch -> events.add(batch.index()));
+
+        for (int i = 0; i < 120; i++) {
+            group.onLeader().propose(Payload.wrap(new byte[100_000])).join();
+        }
+        assertThat(events).isEmpty();
+        cluster.pass(Duration.ofMinutes(1));
+
+        assertThat(events).hasSize(121);
+    }
+
+    @Test
+    void localReadThatWaitsRunsOnceTheLeaderIsLost() {
+        start(2, 1);
+        hashCost = Duration.ofSeconds(20);
+        String node = follower();
+        String leader = group.leader();
+        restart(List.of(node));
+        assertServes(node);
+        cluster.pass(Duration.ofMillis(200));
+        cluster.kill(leader);
+
+        assertThat(read(node, ReadLevel.LOCAL)).isEqualTo(total);
+    }
+
+    @Test
+    void hashThatThrowsBrieflyIsTriedAgainInAnIdleGroup() {
+        start(3, 1);
+        String node = follower();
+        hashThrows = true;
+        restart(List.of(node));
+        cluster.pass(Duration.ofSeconds(5));
+        assertRefuses(node);
+
+        isRepaired = true;
+        cluster.pass(Duration.ofMinutes(2));
+
+        assertThat(isReady(node)).isTrue();
     }
 
     @Test
