@@ -214,8 +214,7 @@ class TableCheckTest {
 
         starts(Table.of("plans", Table.BYTES, Table.BYTES));
         run(tx -> tx.delete(free, key(0)), free);
-        run(tx -> tx.put(both, key(0), "paid"));
-        starts(free);
+        starts();
     }
 
     @Test

@@ -238,7 +238,28 @@ class DivergenceSimulationTest {
             pass(10_000);
             assertThat(halted()).hasSizeLessThanOrEqualTo(tolerated);
         }
+        if (cluster.nodes().stream().noneMatch(this::isReady)) {
+            acceptReplay();
+        }
         assertThat(group.onLeader().propose(ONE).join()).isEqualTo(Payload.EMPTY);
+    }
+
+    /** The last trusted replica has lost its state in a restart, so an operator must decide. */
+    private void acceptReplay() {
+        String node =
+                cluster.nodes().stream()
+                        .filter(
+                                each ->
+                                        cluster.host(each)
+                                                .health()
+                                                .notReady()
+                                                .toString()
+                                                .contains("before its restart"))
+                        .findFirst()
+                        .orElseThrow();
+        cluster.options(RaftOptions.defaults().with().compareStateOnOpen(false).build());
+        restart(node);
+        pass(10_000);
     }
 
     private void disturb(String node, Random random) {
