@@ -9,6 +9,9 @@ import java.util.function.LongSupplier;
 /** Decides when a replica asks for its standing, and when it has waited too long. */
 final class PollSchedule {
 
+    /** After this many election timeouts without any response, the transport drops the request. */
+    private static final int SILENT_TIMEOUTS = 3;
+
     /**
      * Bounds the wait, beyond this replica's own hash, for a voter that responds but never reports.
      */
@@ -23,6 +26,8 @@ final class PollSchedule {
 
     /** A sum of the intervals between polls, so that a pause of this process does not count. */
     private long pendingNanos;
+
+    private boolean hasHeardLeader;
 
     // When to ask for another comparison, and how often that has been done.
     private long retryNanos;
@@ -64,6 +69,14 @@ final class PollSchedule {
         if (isHashing) {
             retryNanos = Math.max(retryNanos, clock.getAsLong() + timeoutNanos());
         }
+    }
+
+    void heardLeader() {
+        hasHeardLeader = true;
+    }
+
+    boolean isLeaderSilent() {
+        return !hasHeardLeader && pendingNanos > SILENT_TIMEOUTS * timeoutNanos();
     }
 
     void restartWait() {
