@@ -118,12 +118,7 @@ final class RecoverGroupCommand {
     }
 
     private void printConsequences(GroupId group, RecoveredReplica replica, long padding) {
-        RecoverCommand.printLoss(terminal, group, replica);
-        terminal.print(
-                "  Unacknowledged entries up to that index will take effect. New entries get a higher"
-                        + " term, and indexes above %d. If the lost replicas reached that index, raise"
-                        + " --index-floor.",
-                replica.lastIndex() + padding);
+        RecoverCommand.printLoss(terminal, group, replica, padding);
         if (Groups.hasExternalState(replica)) {
             terminal.print(
                     "  KEEP THIS NODE'S STORE: the state is in the state machine's own store, not"

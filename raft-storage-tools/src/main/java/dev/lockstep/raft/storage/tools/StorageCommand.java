@@ -400,8 +400,10 @@ final class StorageCommand {
                                     "The offset added to the term. Default: derived "
                                             + "from the clock to exceed earlier restores.")
                     @Nullable Long termFloor,
+            @Mixin Padding padding,
             @Mixin Confirmation confirmation)
             throws IOException {
+        checkPadding("recover", padding);
         checkFloor("recover", termFloor);
         return keepingOwner(
                 directory,
@@ -415,6 +417,7 @@ final class StorageCommand {
                                 .run(
                                         cluster.id(),
                                         groups == null ? List.of() : groups,
+                                        padding.entries,
                                         termFloor,
                                         confirmation.yes);
                         return DONE;
@@ -438,14 +441,7 @@ final class StorageCommand {
                             required = true,
                             description = "A group to recover; repeatable.")
                     List<GroupId> groups,
-            @Option(
-                            names = "--index-floor",
-                            paramLabel = "N",
-                            defaultValue = "" + RestoreCommand.DEFAULT_PADDING,
-                            description =
-                                    "The number of no-op entries that raise the index. Default:"
-                                            + " ${DEFAULT-VALUE}.")
-                    long indexFloor,
+            @Mixin Padding padding,
             @Option(
                             names = "--term-floor",
                             paramLabel = "N",
@@ -455,13 +451,8 @@ final class StorageCommand {
                     @Nullable Long termFloor,
             @Mixin Confirmation confirmation)
             throws IOException {
-        checkFloor("recover-group", indexFloor);
+        checkPadding("recover-group", padding);
         checkFloor("recover-group", termFloor);
-        if (indexFloor > RestoreCommand.MAX_PADDING) {
-            throw new ParameterException(
-                    spec().subcommands().get("recover-group"),
-                    "--index-floor must be at most " + RestoreCommand.MAX_PADDING);
-        }
         return keepingOwner(
                 directory,
                 target.directory(),
@@ -469,7 +460,7 @@ final class StorageCommand {
                     try (DataDirectory opened = DataDirectory.exclusive(directory)) {
                         if (needsRun(target, directory, confirmation)) {
                             new RecoverGroupCommand(opened, terminal(), target.directory())
-                                    .run(groups, indexFloor, termFloor, confirmation.yes);
+                                    .run(groups, padding.entries, termFloor, confirmation.yes);
                         }
                         return DONE;
                     }
@@ -748,5 +739,24 @@ final class StorageCommand {
                 throw new TypeConversionException(String.valueOf(e.getMessage()));
             }
         };
+    }
+
+    static final class Padding {
+        @Option(
+                names = "--index-floor",
+                paramLabel = "N",
+                defaultValue = "" + RestoreCommand.DEFAULT_PADDING,
+                description =
+                        "The number of no-op entries that raise the index. Default: ${DEFAULT-VALUE}.")
+        long entries;
+    }
+
+    private void checkPadding(String command, Padding padding) {
+        checkFloor(command, padding.entries);
+        if (padding.entries > RestoreCommand.MAX_PADDING) {
+            throw new ParameterException(
+                    spec().subcommands().get(command),
+                    "--index-floor must be at most " + RestoreCommand.MAX_PADDING);
+        }
     }
 }
