@@ -63,6 +63,7 @@
                             <outputDirectory>${project.build.directory}/fixtures</outputDirectory>
                             <includes>
                                 <include>**/EmptyBackup.class</include>
+                                <include>**/ForgetfulLogStore.class</include>
                                 <include>**/Fsyncs.class</include>
                                 <include>**/InstalledJdks.class</include>
                                 <include>**/LoggedLines*.class</include>

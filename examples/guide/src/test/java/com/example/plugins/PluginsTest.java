@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 import dev.lockstep.raft.jackson.JsonCodecs;
 import dev.lockstep.raft.jackson.JsonStateMachine;
 import dev.lockstep.raft.model.Fault;
-import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
@@ -177,10 +176,6 @@ class PluginsTest {
 
         assertThat(NODES).map(this::read).containsOnly(113L);
         assertThat(root.resolve("empty/snapshots")).isDirectoryContaining("glob:**.snapshot");
-        assertThat(hosts.get("n1").findings())
-                .filteredOn(HostFinding::isAlarm)
-                .filteredOn(finding -> finding.remedy().contains("Custom storage"))
-                .hasSize(chosen == Extent.COMPLETE ? 0 : 1);
         assertThat(hosts.get("n1").health().isReady()).isTrue();
     }
 

@@ -235,11 +235,6 @@ public final class HostRuntime {
         capabilities = new CapabilityTable(node);
         CapabilityRecorder recorder = new CapabilityRecorder(capabilities, store, logLoop, clock);
         recorder.load();
-        if (workers.canStall()) {
-            logLoop.execute(() -> plugins.examine(store));
-        } else {
-            plugins.examine(store); // a simulation has one thread
-        }
         attributes = new AttributeExchange(first, self, parts.attributes(), capabilities, recorder);
 
         Collection<GroupHandle> all = open.values();

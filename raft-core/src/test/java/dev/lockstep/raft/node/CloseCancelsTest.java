@@ -233,6 +233,7 @@ class CloseCancelsTest {
             }
         }
         List<NodeId> pair = List.of(NodeId.of("n1"), NodeId.of("n2"));
+        RaftHost unusedPeer = cluster.startHost("n3"); // a first start asks every peer
         RaftGroup group = cluster.startHost("n1").open("own", pair, new Endless());
         RaftGroup other = cluster.startHost("n2").open("own", pair, new Endless());
         Payload unused = get(other.propose(Payload.of(1)));

@@ -13,6 +13,7 @@ import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.WrittenLog;
+import dev.lockstep.raft.spi.ForgetfulLogStore;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.MemorySnapshots;
@@ -103,7 +104,7 @@ public final class MemoryStorage implements Storage {
         boot++;
         isOpen = true;
         HostIdentity identity = new HostIdentity(cluster, node, incarnation, boot, boot);
-        return new LogStore() {
+        return new ForgetfulLogStore() {
             @Override
             public HostIdentity identity() {
                 return identity;

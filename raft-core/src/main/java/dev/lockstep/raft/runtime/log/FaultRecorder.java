@@ -194,8 +194,6 @@ public final class FaultRecorder {
             if (isRetry) {
                 LOG.warn("The fault is now recorded: {}", recorded);
             }
-        } catch (UnsupportedOperationException e) {
-            reportUnrecorded(finding, "this storage does not record faults");
         } catch (Throwable e) {
             JvmErrors.rethrow(e);
             reportUnrecorded(finding, Throwables.text(e) + "; the host keeps trying");

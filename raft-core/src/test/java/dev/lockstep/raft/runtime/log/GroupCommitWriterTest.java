@@ -21,8 +21,8 @@ import dev.lockstep.raft.runtime.ManualLoop;
 import dev.lockstep.raft.runtime.monitor.FlightRecorder;
 import dev.lockstep.raft.runtime.turn.RecordingTransport;
 import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.ForgetfulLogStore;
 import dev.lockstep.raft.spi.HostIdentity;
-import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.ReplicaWrite;
 import dev.lockstep.raft.spi.SnapshotStore;
@@ -95,7 +95,7 @@ class GroupCommitWriterTest {
     }
 
     /** Records its calls and fails on demand. */
-    private final class Recording implements LogStore {
+    private final class Recording implements ForgetfulLogStore {
         @Override
         public HostIdentity identity() {
             return new HostIdentity(new ClusterId("c"), NodeId.of("n1"), new UUID(1, 1), 1, 1);

@@ -13,10 +13,9 @@ import java.io.IOException;
 import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 
-/** Tests recorded faults. Skipped for a store that does not record them. */
+/** Tests recorded faults. */
 abstract class FaultCases extends StorageCases {
     private static final Fault DIVERGED = new Fault(Fault.Code.STATE_DIVERGED, "it differs");
     private static final Fault REVERTED = new Fault(Fault.Code.LOG_REVERTED, "it is old");
@@ -27,11 +26,7 @@ abstract class FaultCases extends StorageCases {
     }
 
     private void record(@Nullable GroupId group, Fault fault) throws IOException {
-        try {
-            store().recordFault(group, fault);
-        } catch (UnsupportedOperationException e) {
-            Assumptions.abort("implement LogStore.recordFault, or a restart forgets faults");
-        }
+        store().recordFault(group, fault);
     }
 
     @Test
@@ -57,7 +52,6 @@ abstract class FaultCases extends StorageCases {
         OptionalLong none = OptionalLong.empty();
         store().recordDifference(GROUP, scheme);
         store().recordDifference(GROUP, scheme); // the host retries
-        assumeRecordedDifference();
 
         reopen();
         assertEquals(scheme, store().recordedDifference(GROUP), "it must survive a restart");
@@ -80,9 +74,6 @@ abstract class FaultCases extends StorageCases {
         Payload latest = Payload.of("short");
         store().recordHash(GROUP, Payload.of("a longer record"));
         store().recordHash(GROUP, latest);
-        Assumptions.assumeTrue(
-                store().recordedHash(GROUP).size() > 0,
-                "implement LogStore.recordHash, or a restart of all hosts may rewrite their state");
 
         reopen();
         assertEquals(latest, store().recordedHash(GROUP), "it must survive a restart");
@@ -135,18 +126,11 @@ abstract class FaultCases extends StorageCases {
         for (int round = 1; round <= CRASHES; round++) {
             OptionalLong scheme = OptionalLong.of(round - 1); // 0 is a scheme too
             store().recordDifference(GROUP, OptionalLong.of(-7));
-            assumeRecordedDifference();
             store().recordDifference(GROUP, scheme);
             crashAndReopen();
             assertEquals(
                     scheme, store().recordedDifference(GROUP), "a difference must survive a crash");
         }
-    }
-
-    private void assumeRecordedDifference() {
-        Assumptions.assumeTrue(
-                store().recordedDifference(GROUP).isPresent(),
-                "implement LogStore.recordDifference, or a replica that differs may answer after a restart");
     }
 
     @Test

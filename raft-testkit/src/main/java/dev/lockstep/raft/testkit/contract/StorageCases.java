@@ -17,7 +17,6 @@ import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
-import dev.lockstep.raft.spi.PeerBoots;
 import dev.lockstep.raft.spi.ReplicaWrite;
 import dev.lockstep.raft.spi.SnapshotStore;
 import java.io.IOException;
@@ -30,7 +29,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -104,11 +102,8 @@ abstract class StorageCases {
         return snapshots().write(group, Samples.meta(term, index), SnapshotImage.CONTENT);
     }
 
-    /** Returns the verdict on a peer's boot. Skips the test if the store records no boots. */
+    /** Returns the verdict on a peer's boot. */
     final @Nullable Fault meet(HostIdentity peer) {
-        Assumptions.assumeFalse(
-                store().peerBoots().equals(PeerBoots.NONE),
-                "implement LogStore.peerBoots, or a restarted host accepts a peer's old copy");
         CompletableFuture<@Nullable Fault> verdict = new CompletableFuture<>();
         store().peerBoots().meet(peer, verdict::complete);
         assertDoesNotThrow(

@@ -203,7 +203,7 @@ class LaxPluginsTest {
     }
 
     @Test
-    void storeIsExaminedOnTheLogThread() throws IOException {
+    void recordsAreReadOnTheLogThread() throws IOException {
         reserve("n1");
         Set<Thread> callers = ConcurrentHashMap.newKeySet();
         Intercept watched =

@@ -20,6 +20,7 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.model.WrittenLog;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.ForgetfulLogStore;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.ReplicaWrite;
@@ -389,7 +390,7 @@ class WatchedLogStoreTest {
         assertThatThrownBy(action).isInstanceOf(SafetyBreach.class).hasMessageContaining(saying);
     }
 
-    private final class AnyStore implements LogStore {
+    private final class AnyStore implements ForgetfulLogStore {
         private final RecoveredReplica found;
 
         AnyStore(RecoveredReplica found) {
