@@ -46,6 +46,7 @@ import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.MemorySnapshots;
+import dev.lockstep.raft.spi.PeerBoots;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.SnapshotSource;
@@ -58,6 +59,7 @@ import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
@@ -140,6 +142,9 @@ class GroupOpenerTest {
                 yield empty();
             }
             case "snapshots" -> new MemorySnapshots();
+            case "recordedDifference" -> OptionalLong.empty();
+            case "recordedHash" -> Payload.EMPTY;
+            case "peerBoots" -> PeerBoots.NONE;
             default -> null;
         };
     }

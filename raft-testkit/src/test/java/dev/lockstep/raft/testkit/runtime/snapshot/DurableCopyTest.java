@@ -54,6 +54,7 @@ class DurableCopyTest {
     private Node leader;
     private Node healthy;
     private Node lagging;
+    private Node spare;
 
     private class Store implements DurableStateMachine {
         List<Note> notes = List.of();
@@ -147,7 +148,6 @@ class DurableCopyTest {
                             .clock(clock)
                             .seed(name.hashCode())
                             .start();
-            group = name.equals("n4") ? host.join("g", store) : host.open("g", FOUNDERS, store);
         }
 
         void setFree(long bytes) {
@@ -182,14 +182,22 @@ class DurableCopyTest {
         time.allowSleep();
         List<Node> nodes = new ArrayList<>();
         for (String name : List.of("n1", "n2", "n3")) {
-            nodes.add(new Node(name, options));
+            Node node = new Node(name, options);
+            node.group = node.host.open("g", FOUNDERS, node.store);
+            nodes.add(node);
         }
+        spare = new Node("n4", options);
         nodes.forEach(node -> await(node.group.awaitReady()));
         pass(1_000);
         nodes.sort(Comparator.comparing(node -> node.group.status().role() != Role.LEADER));
         leader = nodes.get(0);
         healthy = nodes.get(1);
         lagging = nodes.get(2);
+    }
+
+    private void joinSpare() {
+        lagging = spare;
+        spare.group = spare.host.join("g", spare.store);
     }
 
     /** Lets a follower miss commands and the snapshot after them. */
@@ -241,7 +249,7 @@ class DurableCopyTest {
         if (compacted) {
             await(leader.group.snapshot());
         }
-        lagging = new Node("n4", SHORT_LOG);
+        joinSpare();
         assertCaughtUpAfter(15);
     }
 
@@ -250,7 +258,7 @@ class DurableCopyTest {
         start(FROM_FOLLOWERS);
         await(leader.group.propose(Payload.EMPTY));
         await(leader.group.snapshot());
-        lagging = new Node("n4", FROM_FOLLOWERS);
+        joinSpare();
         assertCaughtUpAfter(15);
         assertThat(leader.store.copies).isZero();
     }
