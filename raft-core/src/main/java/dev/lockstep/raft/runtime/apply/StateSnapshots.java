@@ -18,7 +18,6 @@ import dev.lockstep.raft.spi.StoreFullException;
 import dev.lockstep.raft.spi.StoreReport;
 import java.io.IOException;
 import java.util.Objects;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -36,7 +35,6 @@ public final class StateSnapshots {
     private final EventFeed events;
     private final Clock clock;
     private final Applier applier;
-    private final ReentrantLock syncing = new ReentrantLock();
     private boolean syncFailed;
 
     StateSnapshots(
@@ -256,31 +254,26 @@ public final class StateSnapshots {
      * @return the time that the sync took, in nanoseconds
      * @throws StoreFullException if the store has no space; the applier continues
      */
-    public long syncDurableState() throws IOException {
-        syncing.lock();
-        try {
-            // A checkpoint and a snapshot by reference sync from different threads.
-            if (syncFailed) {
-                throw new IOException("an earlier sync of the store has failed");
-            }
-            long startNanos = clock.nanoTime();
-            if (durable != null) {
-                try {
-                    durable.sync();
-                    synced(null);
-                } catch (StoreFullException e) {
-                    synced(e);
-                    throw e;
-                } catch (Throwable e) {
-                    syncFailed = true;
-                    applier.stop();
-                    throw e;
-                }
-            }
-            return clock.nanoTime() - startNanos;
-        } finally {
-            syncing.unlock();
+    public synchronized long syncDurableState() throws IOException {
+        // A checkpoint and a snapshot by reference sync from different threads.
+        if (syncFailed) {
+            throw new IOException("an earlier sync of the store has failed");
         }
+        long startNanos = clock.nanoTime();
+        if (durable != null) {
+            try {
+                durable.sync();
+                synced(null);
+            } catch (StoreFullException e) {
+                synced(e);
+                throw e;
+            } catch (Throwable e) {
+                syncFailed = true;
+                applier.stop();
+                throw e;
+            }
+        }
+        return clock.nanoTime() - startNanos;
     }
 
     private void synced(@Nullable StoreFullException refusal) {

@@ -6,14 +6,13 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.LogStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.LongBuffer;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -32,14 +31,16 @@ public final class RecordedHash {
 
     private final LogStore store;
     private final GroupId group;
-    private final Executor writer;
-    private final AtomicReference<@Nullable Payload> unwritten = new AtomicReference<>();
+    private final EventLoop writer;
+
+    /** Guarded by {@code this}. */
+    private @Nullable Payload unwritten;
 
     /** The hash of the previous process, until the replay has been checked. */
     private @Nullable StateHash earlier;
 
     /** Reads the record. Called on the log thread. */
-    public RecordedHash(LogStore store, GroupId group, Executor writer) {
+    public RecordedHash(LogStore store, GroupId group, EventLoop writer) {
         this.store = store;
         this.group = group;
         this.writer = writer;
@@ -78,13 +79,19 @@ public final class RecordedHash {
     }
 
     private void write(Payload record) {
-        if (unwritten.getAndSet(record) == null) {
+        if (swapUnwritten(record) == null) {
             writer.execute(this::writeLatest);
         }
     }
 
+    private synchronized @Nullable Payload swapUnwritten(@Nullable Payload next) {
+        Payload previous = unwritten;
+        unwritten = next;
+        return previous;
+    }
+
     private void writeLatest() {
-        Payload record = unwritten.getAndSet(null);
+        Payload record = swapUnwritten(null);
         try {
             if (record != null) {
                 store.recordHash(group, record);

@@ -255,7 +255,7 @@ public final class GroupOpener {
         Stored stored =
                 new Stored(
                         StoredCommands.find(store, request.group(), replica, request.machine()),
-                        new RecordedHash(store, request.group(), host.receiveLoop()::execute));
+                        new RecordedHash(store, request.group(), host.receiveLoop()));
         OptionalLong differed = writer.faults().difference(request.group());
         request.handle()
                 .context()
