@@ -28,8 +28,8 @@ final class OptionalShape extends Shape {
     }
 
     @Override
-    Object copyValue(Object value) {
-        return ((Optional<?>) value).map(content::copyValue);
+    Object copyValue(Object value, boolean initial) {
+        return ((Optional<?>) value).map(present -> content.copyValue(present, initial));
     }
 
     @Override

@@ -47,8 +47,7 @@ enum Order {
 
     /**
      * Returns whether this JDK reports an order for a set that has none on JDK 17, as JDK 25 does
-     * for {@code Set.of(x)}. {@link #of} must keep that order, or a stored log would replay
-     * differently.
+     * for {@code Set.of(x)}. A stored log does not say which JDK has applied it.
      */
     static boolean dependsOnJdk(Collection<?> keys) {
         return keys.spliterator().getClass() == SINGLETON_SPLITERATOR && refusesNull(keys);

@@ -59,7 +59,7 @@ final class Rebuilder {
     @Nullable Object at(Layout declared, int slot) {
         Object value = capture.value(slot);
         if (value == null || capture.isConstant(slot)) {
-            return views || !declared.mutable ? value : declared.shape.copy(value);
+            return views || !declared.mutable ? value : declared.shape.copy(value, false);
         }
         Layout layout = declared.of(value);
         try {

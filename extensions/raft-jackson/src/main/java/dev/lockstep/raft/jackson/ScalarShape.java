@@ -108,7 +108,7 @@ final class ScalarShape<T> extends Shape {
         add(
                 BigDecimal.class,
                 Syntax.DECIMAL,
-                ScalarShape::decimal,
+                BigDecimal::new,
                 BigDecimal::toString,
                 Comparator.<BigDecimal>naturalOrder().thenComparingInt(BigDecimal::scale));
         add(
@@ -249,20 +249,6 @@ final class ScalarShape<T> extends Shape {
         }
     }
 
-    /**
-     * Parses a decimal. Java 17 prints exponents beyond the range of an int, but does not parse
-     * them.
-     */
-    private static BigDecimal decimal(String text) {
-        int exponent = text.indexOf("E+");
-        if (exponent < 0) {
-            return new BigDecimal(text);
-        }
-        BigDecimal digits = new BigDecimal(text.substring(0, exponent));
-        long scale = digits.scale() - Long.parseLong(text.substring(exponent + 1));
-        return new BigDecimal(digits.unscaledValue(), Math.toIntExact(scale));
-    }
-
     private static Character character(String text) {
         if (text.length() != 1) {
             throw new IllegalArgumentException("expected one character but found " + text.length());
@@ -362,7 +348,7 @@ final class ScalarShape<T> extends Shape {
     }
 
     @Override
-    Object copyValue(Object value) {
+    Object copyValue(Object value, boolean initial) {
         return value instanceof byte[] bytes ? bytes.clone() : value;
     }
 

@@ -81,8 +81,8 @@ final class SealedShape extends Shape {
     }
 
     @Override
-    Object copyValue(Object value) {
-        return subtypeOf(value).shape().copyValue(value);
+    Object copyValue(Object value, boolean initial) {
+        return subtypeOf(value).shape().copyValue(value, initial);
     }
 
     @Override

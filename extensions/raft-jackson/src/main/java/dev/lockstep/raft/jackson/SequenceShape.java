@@ -56,10 +56,10 @@ final class SequenceShape extends Shape {
     }
 
     @Override
-    Object copyValue(Object value) {
+    Object copyValue(Object value, boolean initial) {
         Collection<@Nullable Object> copy = empty();
         for (Object element : inOrder(value)) {
-            copy.add(elements.copy(element));
+            copy.add(elements.copy(element, initial));
         }
         return copy;
     }

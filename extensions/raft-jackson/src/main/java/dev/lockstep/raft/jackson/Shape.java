@@ -23,8 +23,12 @@ abstract class Shape implements Comparator<@Nullable Object> {
     /** Reads from the current token, and leaves the parser on the value's last token. */
     abstract Object readValue(JsonParser in, Purpose purpose) throws IOException;
 
-    /** Returns what a restore would produce, sharing only immutable parts with the value. */
-    abstract Object copyValue(Object value);
+    /**
+     * Returns what a restore would produce, sharing only immutable parts with the value.
+     *
+     * @param initial whether the value is part of the initial state
+     */
+    abstract Object copyValue(Object value, boolean initial);
 
     abstract int compareValues(Object a, Object b);
 
@@ -79,8 +83,8 @@ abstract class Shape implements Comparator<@Nullable Object> {
         return null;
     }
 
-    final @Nullable Object copy(@Nullable Object value) {
-        return value == null ? null : copyValue(value);
+    final @Nullable Object copy(@Nullable Object value, boolean initial) {
+        return value == null ? null : copyValue(value, initial);
     }
 
     @Override

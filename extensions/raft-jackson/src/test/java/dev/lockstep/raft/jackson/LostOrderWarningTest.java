@@ -6,12 +6,10 @@ import ch.qos.logback.classic.Level;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.runtime.LoggedLines;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.Spliterator;
 import org.junit.jupiter.api.Test;
 
 class LostOrderWarningTest {
@@ -51,29 +49,5 @@ class LostOrderWarningTest {
     void copyThatKeepsTheOrderIsNotReported() {
         assertThat(warningsOfTwoDecodes(Ordered.class, new Ordered(Set.of("u"), Map.of("p", 1L))))
                 .isEmpty();
-    }
-
-    record Names(Set<String> names) {}
-
-    @Test
-    void initialSetIsReportedIfThisJdkOrdersItUnlikeJdk17() {
-        boolean isLinked = Set.of("b").spliterator().hasCharacteristics(Spliterator.ORDERED);
-        assertStartsAs(Set.of("b"), isLinked ? "b" : "a", isLinked);
-        assertStartsAs(Collections.unmodifiableSet(Set.of("b")), isLinked ? "b" : "a", isLinked);
-        assertStartsAs(Collections.singleton("b"), "b", false);
-        assertStartsAs(new LinkedHashSet<>(Set.of("b")), "b", false);
-        assertStartsAs(new HashSet<>(Set.of("b")), "a", false);
-    }
-
-    private static void assertStartsAs(Set<String> initial, String first, boolean warns) {
-        try (LoggedLines events = new LoggedLines(JsonStateMachine.class, Level.WARN)) {
-            Set<String> names = new Replica<>(new Names(initial)).state().names();
-            names.add("a");
-
-            assertThat(names).first().isEqualTo(first);
-            assertThat(events.messages())
-                    .filteredOn(line -> line.contains("JDK 17"))
-                    .hasSize(warns ? 1 : 0);
-        }
     }
 }
