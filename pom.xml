@@ -52,7 +52,7 @@
     </modules>
 
     <properties>
-        <maven.compiler.release>17</maven.compiler.release>
+        <maven.compiler.release>25</maven.compiler.release>
         <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
         <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
         <!-- Every archive entry carries this time, so that two builds of one commit give the same bytes. -->
@@ -67,59 +67,60 @@
 
         <!-- Libraries -->
         <jspecify.version>1.0.1</jspecify.version>
-        <logback.version>1.5.38</logback.version>
-        <protobuf.version>4.36.2</protobuf.version>
+        <logback.version>1.6.10</logback.version>
+        <protobuf.version>4.37.1</protobuf.version>
         <slf4j.version>2.0.20</slf4j.version>
         <spring-boot-3.version>3.5.16</spring-boot-3.version>
-        <spring-boot-4.version>4.1.3</spring-boot-4.version>
+        <spring-boot-4.version>4.2.1</spring-boot-4.version>
         <spring-framework.version>6.2.19</spring-framework.version>
         <hibernate.version>6.6.53.Final</hibernate.version>
-        <next-hibernate.version>7.4.15.Final</next-hibernate.version>
-        <h2.version>2.3.232</h2.version>
+        <next-hibernate.version>7.4.18.Final</next-hibernate.version>
+        <h2.version>2.6.260</h2.version>
         <spring-integration.version>6.5.10</spring-integration.version>
-        <shedlock.version>6.9.2</shedlock.version>
-        <micrometer-tracing.version>1.6.9</micrometer-tracing.version>
-        <opentelemetry.version>1.55.0</opentelemetry.version>
+        <shedlock.version>7.12.0</shedlock.version>
+        <micrometer-tracing.version>1.8.1</micrometer-tracing.version>
+        <opentelemetry.version>1.69.1</opentelemetry.version>
         <picocli.version>4.7.7</picocli.version>
-        <gson.version>2.13.2</gson.version>
+        <gson.version>2.15.0</gson.version>
         <testcontainers.version>2.0.5</testcontainers.version>
         <hdrhistogram.version>2.2.2</hdrhistogram.version>
-        <pitest.version>1.30.0</pitest.version>
+        <pitest.version>1.30.2</pitest.version>
         <pitest-junit5.version>1.2.3</pitest-junit5.version>
         <archunit.version>1.5.1</archunit.version>
         <assertj.version>3.27.7</assertj.version>
-        <awaitility.version>4.3.0</awaitility.version>
+        <awaitility.version>4.4.1</awaitility.version>
         <bouncycastle.version>1.87</bouncycastle.version>
-        <japicmp.version>0.26.1</japicmp.version>
+        <japicmp.version>1.1.0</japicmp.version>
         <jazzer.version>0.30.0</jazzer.version>
-        <jedis.version>7.1.0</jedis.version>
+        <jedis.version>8.0.2</jedis.version>
         <junit.version>6.1.3</junit.version>
-        <lettuce.version>7.1.3.RELEASE</lettuce.version>
+        <lettuce.version>7.9.0.RELEASE</lettuce.version>
         <lincheck.version>3.7</lincheck.version>
-        <fabric8.version>7.3.1</fabric8.version>
-        <snakeyaml.version>2.5</snakeyaml.version>
+        <fabric8.version>8.0.0</fabric8.version>
+        <snakeyaml.version>2.7</snakeyaml.version>
 
-        <!-- Tools. Later ones of Error Prone and google-java-format need JDK 21 to run. -->
-        <errorprone.version>2.42.0</errorprone.version>
-        <google-java-format.version>1.28.0</google-java-format.version>
-        <nullaway.version>0.14.3</nullaway.version>
+        <!-- Tools -->
+        <errorprone.version>2.54.0</errorprone.version>
+        <!-- 2.0 lays lambdas out anew, which mutants and samples quote, and Spotless cannot run 1.37. -->
+        <google-java-format.version>1.36.1</google-java-format.version>
+        <nullaway.version>0.14.4</nullaway.version>
 
         <!-- Plugins -->
         <clean-plugin.version>3.5.0</clean-plugin.version>
         <compiler-plugin.version>3.16.0</compiler-plugin.version>
-        <dependency-plugin.version>3.8.1</dependency-plugin.version>
-        <deploy-plugin.version>3.1.4</deploy-plugin.version>
-        <enforcer-plugin.version>3.7.0</enforcer-plugin.version>
+        <dependency-plugin.version>3.11.0</dependency-plugin.version>
+        <deploy-plugin.version>3.2.0</deploy-plugin.version>
+        <enforcer-plugin.version>3.8.0</enforcer-plugin.version>
         <gpg-plugin.version>3.2.8</gpg-plugin.version>
-        <install-plugin.version>3.1.4</install-plugin.version>
-        <jacoco-plugin.version>0.8.14</jacoco-plugin.version>
-        <jar-plugin.version>3.4.2</jar-plugin.version>
-        <javadoc-plugin.version>3.11.2</javadoc-plugin.version>
-        <protobuf-plugin.version>3.10.2</protobuf-plugin.version>
-        <resources-plugin.version>3.3.1</resources-plugin.version>
-        <source-plugin.version>3.3.1</source-plugin.version>
-        <spotless-plugin.version>3.11.0</spotless-plugin.version>
-        <surefire-plugin.version>3.6.1</surefire-plugin.version>
+        <install-plugin.version>3.2.0</install-plugin.version>
+        <jacoco-plugin.version>0.8.16</jacoco-plugin.version>
+        <jar-plugin.version>3.5.1</jar-plugin.version>
+        <javadoc-plugin.version>3.12.0</javadoc-plugin.version>
+        <protobuf-plugin.version>5.1.14</protobuf-plugin.version>
+        <resources-plugin.version>3.5.0</resources-plugin.version>
+        <source-plugin.version>3.5.0</source-plugin.version>
+        <spotless-plugin.version>3.12.0</spotless-plugin.version>
+        <surefire-plugin.version>3.7.0</surefire-plugin.version>
 
         <!-- True where the environment says CI=true; tests read the system property of the same name. -->
         <lockstep.ci>false</lockstep.ci>
@@ -141,7 +142,6 @@
         <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</argLine>
         <!-- Test output goes to target/*-reports; the console shows failures and totals. -->
         <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
-        <!-- The profile "later-jdk" turns it off. -->
         <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
         <!-- The checks profile turns it on. -->
         <spotless.check.skip>true</spotless.check.skip>
@@ -376,8 +376,9 @@
                               classfile: complains about annotations inside other people's jars.
                               path: complains about the class path that Maven makes, such as a folder not there yet.
                               exports: asks for JSpecify to be required transitively, which would force it on users.
+                              this-escape: reports a call that registers itself, which must precede any failure.
                             -->
-                            <arg>-Xlint:all,-processing,-classfile,-path,-exports</arg>
+                            <arg>-Xlint:all,-processing,-classfile,-path,-exports,-this-escape</arg>
                         </compilerArgs>
                     </configuration>
                     <executions>
@@ -468,7 +469,7 @@
                     <artifactId>protobuf-maven-plugin</artifactId>
                     <version>${protobuf-plugin.version}</version>
                     <configuration>
-                        <protocVersion>${protobuf.version}</protocVersion>
+                        <protoc>${protobuf.version}</protoc>
                         <failOnMissingSources>false</failOnMissingSources>
                     </configuration>
                     <executions>
@@ -547,10 +548,10 @@
                             <configuration>
                                 <rules>
                                     <requireMavenVersion>
-                                        <version>[3.8.7,)</version>
+                                        <version>[3.10,)</version>
                                     </requireMavenVersion>
                                     <requireJavaVersion>
-                                        <version>[17,)</version>
+                                        <version>[25,)</version>
                                     </requireJavaVersion>
                                     <dependencyConvergence/>
                                 </rules>
@@ -623,7 +624,7 @@
                 <jdk>[1,)</jdk>
             </activation>
             <properties>
-                <micrometer.version>1.17.4</micrometer.version>
+                <micrometer.version>1.18.1</micrometer.version>
                 <!--
                   4.2.20 to 4.2.22 leave a listener with the flight recorder, which keeps the class loader of every
                   undeployed application that bundles Netty.
@@ -694,14 +695,15 @@
                 <spotless.check.skip>false</spotless.check.skip>
                 <!--
                   Off: MissingSummary, since Javadoc that is only @return or @throws needs no sentence that
-                  repeats the name; OperatorPrecedence, since && before || needs no brackets.
+                  repeats the name; OperatorPrecedence, since && before || needs no brackets;
+                  UnnamedVariable and IfChainToSwitch, since both forms are clear; MixedMutabilityReturnType,
+                  since a method that builds a list may return List.of() early.
                   Excluded: generated code, and the fixtures of ArchitectureTest, which are wrong on purpose.
                   One line each: javac takes the plug-in and all its options as a single argument.
                 -->
-                <errorprone.common>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/(target/generated-(test-)?sources|archfixtures)/.* -Xep:MissingSummary:OFF -Xep:OperatorPrecedence:OFF</errorprone.common>
+                <errorprone.common>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/(target/generated-(test-)?sources|archfixtures)/.* -Xep:MissingSummary:OFF -Xep:OperatorPrecedence:OFF -Xep:UnnamedVariable:OFF -Xep:IfChainToSwitch:OFF -Xep:MixedMutabilityReturnType:OFF</errorprone.common>
                 <!--
-                  NullAway checks what is @NullMarked and trusts nothing else to be checked. Its JSpecify mode
-                  (generics) needs type annotations that javac 17 does not read back from class files.
+                  NullAway checks what is @NullMarked and trusts nothing else to be checked.
                 -->
                 <errorprone.main>${errorprone.common} -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</errorprone.main>
                 <!-- Tests pass null on purpose. -->
@@ -777,27 +779,6 @@
                     </plugin>
                 </plugins>
             </build>
-        </profile>
-        <profile>
-            <!-- Each JDK adds lints, which must not fail a user's build. The build on 17 checks for warnings. -->
-            <id>later-jdk</id>
-            <activation>
-                <jdk>[18,)</jdk>
-            </activation>
-            <properties>
-                <maven.compiler.failOnWarning>false</maven.compiler.failOnWarning>
-            </properties>
-        </profile>
-
-        <profile>
-            <!-- The last google-java-format that runs on 17 does not run here; the build on 17 checks the format. -->
-            <id>no-formatter</id>
-            <activation>
-                <jdk>[24,)</jdk>
-            </activation>
-            <properties>
-                <spotless.check.skip>true</spotless.check.skip>
-            </properties>
         </profile>
         <profile>
             <id>ci</id>

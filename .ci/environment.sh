@@ -17,7 +17,4 @@ as_root() {
 # Makes the programs that .ci/tools installs available. The machine's own come first.
 use_tools() {
   PATH=$PATH:/usr/sbin:/sbin:$PWD/target/redis:$PWD/target/promtool/usr/bin:$PWD/target/gradle/bin
-  if [ -x target/jdk21/bin/java ]; then
-    export JAVA_HOME_21=$PWD/target/jdk21/lib/jvm
-  fi
 }

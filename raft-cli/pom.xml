@@ -16,7 +16,7 @@
     <description>The lockstep command, as one runnable jar.</description>
 
     <properties>
-        <build-helper-plugin.version>3.6.2</build-helper-plugin.version>
+        <build-helper-plugin.version>3.9.1</build-helper-plugin.version>
         <!-- The tests log through Logback. -->
         <maven.test.dependency.excludes>org.slf4j:slf4j-simple</maven.test.dependency.excludes>
         <shade-plugin.version>3.6.2</shade-plugin.version>
@@ -110,6 +110,12 @@
                         </filter>
                         <filter>
                             <artifact>io.micrometer:*</artifact>
+                            <excludes>
+                                <exclude>META-INF/LICENSE</exclude>
+                            </excludes>
+                        </filter>
+                        <filter>
+                            <artifact>io.prometheus:*</artifact>
                             <excludes>
                                 <exclude>META-INF/LICENSE</exclude>
                             </excludes>

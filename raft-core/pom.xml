@@ -65,7 +65,7 @@
                                 <include>**/EmptyBackup.class</include>
                                 <include>**/ForgetfulLogStore.class</include>
                                 <include>**/Fsyncs.class</include>
-                                <include>**/InstalledJdks.class</include>
+                                <include>**/SeparateJvm.class</include>
                                 <include>**/LoggedLines*.class</include>
                                 <include>**/MemoryNetwork*.class</include>
                             </includes>

@@ -13,10 +13,6 @@ jobs:
   readme:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
-    strategy:
-      fail-fast: false
-      matrix:
-        java: [17, 25] # the oldest supported JDK, and the newest with long-term support
     steps:
       - uses: actions/checkout@v5
         with:
@@ -24,7 +20,7 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: ${{ matrix.java }}
+          java-version: 25
           cache: maven
       # CI=true would add the checks that the stages run.
       - run: env -u CI examples/kv/demo --check
@@ -47,7 +43,7 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           cache: maven
       - uses: mamba-org/setup-micromamba@v2 # fetches Kubernetes and other JDKs
         with:

@@ -21,14 +21,15 @@
         <maven.javadoc.skip>true</maven.javadoc.skip>
         <maven.source.skip>true</maven.source.skip>
         <curator.version>5.9.0</curator.version>
-        <dropwizard-metrics.version>4.1.12.1</dropwizard-metrics.version>
+        <dropwizard-metrics.version>4.2.40</dropwizard-metrics.version>
+        <!-- The last version whose open-source edition has the CP subsystem. -->
         <hazelcast.version>5.4.0</hazelcast.version>
-        <snappy.version>1.1.10.5</snappy.version>
-        <zookeeper.version>3.9.6</zookeeper.version>
+        <snappy.version>1.1.10.13</snappy.version>
+        <zookeeper.version>3.10.0</zookeeper.version>
         <!-- benchmarks/run passes these to runtime/pom.xml. For etcd, it is the version of jetcd. -->
-        <peer.jraft.version>1.3.15</peer.jraft.version>
-        <peer.ratis.version>3.3.0</peer.ratis.version>
-        <peer.jgroups.version>1.1.4.Final</peer.jgroups.version>
+        <peer.jraft.version>1.4.1</peer.jraft.version>
+        <peer.ratis.version>3.3.1</peer.ratis.version>
+        <peer.jgroups.version>1.1.6.Final</peer.jgroups.version>
         <peer.aeron.version>1.51.0</peer.aeron.version>
         <peer.etcd.version>0.8.7</peer.etcd.version>
     </properties>

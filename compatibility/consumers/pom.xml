@@ -16,12 +16,12 @@
     <description>Builds each application in src/it against the installed artifacts and runs three nodes in it.</description>
 
     <properties>
-        <grpc.version>1.85.1</grpc.version>
+        <grpc.version>1.86.0</grpc.version>
         <older-protobuf.version>4.28.2</older-protobuf.version>
         <protobuf-util.version>3.25.9</protobuf-util.version>
         <oldest-slf4j.version>1.7.36</oldest-slf4j.version>
-        <exec-plugin.version>3.5.1</exec-plugin.version>
-        <invoker-plugin.version>3.10.1</invoker-plugin.version>
+        <exec-plugin.version>3.8.1</exec-plugin.version>
+        <invoker-plugin.version>3.11.0</invoker-plugin.version>
         <skipTests>false</skipTests>
         <invoker.skip>${skipTests}</invoker.skip>
         <maven.deploy.skip>true</maven.deploy.skip>

@@ -1,5 +1,5 @@
 # Build the jars first: mvn -q -Dquick -DskipTests -pl examples/kv -am package
-# BASE is any image with Java 17 or later, bash and coreutils.
+# BASE is any image with Java 25 or later, bash and coreutils.
 ARG BASE=eclipse-temurin:25-jre
 FROM ${BASE}
 
@@ -24,7 +24,7 @@ ENTRYPOINT ["java", "-Dsun.net.inetaddr.ttl=1", "-cp", "/opt/kv/*:/opt/kv/lib/*"
 COPY --chown=0:10001 target/lib/ /opt/kv/lib/
 COPY --chown=0:10001 target/example-kv-*.jar /opt/kv/
 
-# Writes jvm.options. On Java 25 or later, it selects an AOT cache that this step trains.
+# Writes jvm.options, which selects an AOT cache that this step trains.
 RUN ["java", "-cp", "/opt/kv/*:/opt/kv/lib/*", "dev.lockstep.examples.kv.demo.AotCache", "/opt/kv"]
 
 COPY --chown=0:10001 target/lockstep.jar /opt/lockstep/

@@ -15,17 +15,17 @@ die() {
 }
 
 need_java() {
-    command -v "$java" >/dev/null 2>&1 || die "JDK 17 or later is required: '$java' was not found. Install a JDK or set JAVA_HOME."
+    command -v "$java" >/dev/null 2>&1 || die "JDK 25 or later is required: '$java' was not found. Install a JDK or set JAVA_HOME."
     local version
     version=$("$java" -XshowSettings:properties -version 2>&1 | tr -d '\r' | sed -n 's/^ *java\.specification\.version = //p')
     version=${version#1.}
-    [ "${version:-0}" -ge 17 ] 2>/dev/null || die "JDK 17 or later is required: '$java' has version ${version:-unknown}. Set JAVA_HOME."
+    [ "${version:-0}" -ge 25 ] 2>/dev/null || die "JDK 25 or later is required: '$java' has version ${version:-unknown}. Set JAVA_HOME."
 }
 
 need_build_tools() {
     local compiler=${java%java}javac
-    command -v "$compiler" >/dev/null 2>&1 || die "building requires JDK 17 or later, not just a Java runtime: '$compiler' was not found."
-    command -v mvn >/dev/null 2>&1 || die "building requires Maven 3.8.7 or later: 'mvn' is not on the PATH."
+    command -v "$compiler" >/dev/null 2>&1 || die "building requires JDK 25 or later, not just a Java runtime: '$compiler' was not found."
+    command -v mvn >/dev/null 2>&1 || die "building requires Maven 3.10 or later: 'mvn' is not on the PATH."
 }
 
 server_jar() {

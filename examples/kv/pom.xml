@@ -16,7 +16,7 @@
     <description>A replicated key-value server that speaks the Redis protocol.</description>
 
     <properties>
-        <spring-data-redis.version>4.0.10</spring-data-redis.version>
+        <spring-data-redis.version>4.2.1</spring-data-redis.version>
     </properties>
 
     <dependencies>

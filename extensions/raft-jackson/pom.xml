@@ -18,8 +18,8 @@
 
     <properties>
         <!-- Jackson 2, which Spring Boot 3.5 and 4 both manage. Jackson 3 shares its annotations. -->
-        <jackson-core.version>2.21.10</jackson-core.version>
-        <jackson-annotations.version>2.21</jackson-annotations.version>
+        <jackson-core.version>2.23.1</jackson-core.version>
+        <jackson-annotations.version>2.23</jackson-annotations.version>
     </properties>
 
     <dependencies>

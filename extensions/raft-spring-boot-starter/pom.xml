@@ -17,7 +17,7 @@
     <description>Runs a host or a client in a Spring Boot application.</description>
 
     <properties>
-        <jackson-annotations.version>2.21</jackson-annotations.version>
+        <jackson-annotations.version>2.23</jackson-annotations.version>
     </properties>
 
     <dependencies>

@@ -11,7 +11,7 @@
     <description>Compiles and runs the shared scenario. Inherits nothing from Lockstep's build.</description>
 
     <properties>
-        <maven.compiler.release>17</maven.compiler.release>
+        <maven.compiler.release>25</maven.compiler.release>
         <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
         <consumer.excludes>**/Spring*.java</consumer.excludes>
         <consumer.java>${java.home}/bin/java</consumer.java>

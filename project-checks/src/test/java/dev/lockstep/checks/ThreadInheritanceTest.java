@@ -148,6 +148,7 @@ class ThreadInheritanceTest {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality") // the very same object is meant
     private void checkThreads(ClassLoader loader) {
         Set<Thread> earlier = Thread.getAllStackTraces().keySet();
         try (HeldPorts ports = new HeldPorts();

@@ -94,6 +94,7 @@ final class Node {
         close(open.remove(group));
     }
 
+    @SuppressWarnings("ReferenceEquality") // the very same object is meant
     void start(Collection<String> peers, Collection<String> witnesses, RaftOptions options)
             throws IOException {
         host =

@@ -47,7 +47,6 @@ public final class PlatformThread {
         return asDaemon(
                 new Thread(null, task, name, 0, false) {
                     @Override
-                    @SuppressWarnings("UnsynchronizedOverridesSynchronized")
                     public void start() {
                         retry(super::start);
                     }
@@ -70,17 +69,14 @@ public final class PlatformThread {
     }
 
     private static Thread asDaemon(Thread thread) {
-        ClassLoader loader = Thread.currentThread().getContextClassLoader();
-        if (thread.getContextClassLoader() != loader) { // a security manager may forbid the call
-            thread.setContextClassLoader(loader);
-        }
+        thread.setContextClassLoader(Thread.currentThread().getContextClassLoader());
         thread.setDaemon(true);
         return thread;
     }
 
-    /** Returns whether the caller is not a virtual thread, for which Java 17 has no method. */
+    /** Returns whether the caller is not a virtual thread. */
     public static boolean isCurrent() {
-        return !Thread.currentThread().getClass().getName().endsWith("VirtualThread");
+        return !Thread.currentThread().isVirtual();
     }
 
     /** Runs a task at once, or soon if the caller is a virtual thread. */

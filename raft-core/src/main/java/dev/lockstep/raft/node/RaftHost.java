@@ -10,7 +10,6 @@ import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.runtime.ExtensionShutdown;
 import dev.lockstep.raft.runtime.HostRuntime;
 import dev.lockstep.raft.runtime.group.GroupHandle;
-import dev.lockstep.raft.runtime.loop.JdkCaches;
 import dev.lockstep.raft.runtime.opening.HostGroups;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.PeerResolver;
@@ -311,7 +310,6 @@ public final class RaftHost extends HostOperations implements AutoCloseable {
      */
     public void close(Duration timeout) throws IOException {
         shutdown.close(runtime, timeout);
-        JdkCaches.evictRecordTypes(); // or they could keep this library's class loader
     }
 
     RaftGroup groupOf(GroupHandle handle) {

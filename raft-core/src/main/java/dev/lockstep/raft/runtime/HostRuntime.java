@@ -262,6 +262,7 @@ public final class HostRuntime {
         Runnable unusedSource = findings.addSource(plugins::findings);
     }
 
+    @SuppressWarnings("ReferenceEquality") // the very same object is meant
     private RaftListener newListener(
             RaftListener application, RecentErrors errors, @Nullable FlightRecorder flight) {
         boolean hasGroups = !store.replicas().isEmpty();

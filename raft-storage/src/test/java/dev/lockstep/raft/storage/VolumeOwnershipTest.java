@@ -70,6 +70,10 @@ class VolumeOwnershipTest {
 
     @Test
     void moveGivesACopyItsOwnSnapshots() throws IOException {
+        assertMoveGivesACopyItsOwnSnapshots();
+    }
+
+    private void assertMoveGivesACopyItsOwnSnapshots() throws IOException {
         Path back = copy(data, "back");
         StorageInspection.moveSnapshots(back, null, false);
         assertThat(StorageInspection.snapshots(exported(FileSystemDisk.at(back)))).hasSize(1);
@@ -188,7 +192,7 @@ class VolumeOwnershipTest {
     void moveOnlyReadsAVolumeOfRelease03() throws IOException {
         Files.delete(volume.resolve("owner"));
         before = contents(volume);
-        moveGivesACopyItsOwnSnapshots();
+        assertMoveGivesACopyItsOwnSnapshots();
     }
 
     @Test

@@ -3,9 +3,6 @@ package dev.lockstep.examples.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.introspect.Annotated;
-import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
 import dev.lockstep.raft.config.AdminConfig;
 import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.model.PeerAddress;
@@ -29,6 +26,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.Yaml;
 import picocli.CommandLine;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.cfg.MapperConfig;
+import tools.jackson.databind.introspect.Annotated;
+import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Checks the manifest against the Kubernetes API model and the server's configuration loader. */
 @Tag("slow")
@@ -92,7 +95,11 @@ class KubernetesManifestTest {
     }
 
     private static void parseStrictly(String manifest) {
-        ObjectMapper mapper = new ObjectMapper().setAnnotationIntrospector(new NoExtraFields());
+        ObjectMapper mapper =
+                JsonMapper.builder()
+                        .annotationIntrospector(new NoExtraFields())
+                        .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+                        .build();
         for (Object document : new Yaml().loadAll(manifest)) {
             Class<? extends HasMetadata> kind = KINDS.get((String) get(document, "kind"));
             assertThat(mapper.convertValue(document, kind).getApiVersion())
@@ -105,7 +112,7 @@ class KubernetesManifestTest {
         private static final long serialVersionUID = 1;
 
         @Override
-        public Boolean hasAnySetter(Annotated member) {
+        public Boolean hasAnySetter(MapperConfig<?> config, Annotated member) {
             return false;
         }
     }

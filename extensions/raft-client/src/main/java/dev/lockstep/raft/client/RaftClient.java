@@ -8,7 +8,6 @@ import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.node.GroupClient;
-import dev.lockstep.raft.runtime.loop.JdkCaches;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.TlsMigration;
 import dev.lockstep.raft.transport.netty.TlsOptions;
@@ -84,7 +83,6 @@ public final class RaftClient implements AutoCloseable {
             tokens.close();
         }
         runtime.close();
-        JdkCaches.evictRecordTypes();
     }
 
     static String checkToken(@Nullable String token) {

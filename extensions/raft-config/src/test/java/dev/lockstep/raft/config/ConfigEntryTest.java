@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,7 +18,7 @@ class ConfigEntryTest {
     @TempDir private Path directory;
 
     private Path write(String text, String charset) throws IOException {
-        return Files.write(directory.resolve("file"), text.getBytes(charset));
+        return Files.write(directory.resolve("file"), text.getBytes(Charset.forName(charset)));
     }
 
     @Test

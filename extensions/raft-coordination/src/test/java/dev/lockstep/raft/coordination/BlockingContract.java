@@ -84,11 +84,6 @@ final class BlockingContract {
         }
     }
 
-    static ExecutorService virtualThreads() throws ReflectiveOperationException {
-        return (ExecutorService)
-                Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
-    }
-
     private void lockAdmitsOneTask(int tasks) throws Exception {
         FencedLock lock = coordination.lock(name);
         DistributedLong counter = coordination.atomicLong(name);
@@ -203,7 +198,7 @@ final class BlockingContract {
             case PLAIN_THREADS -> runOn(Executors.newFixedThreadPool(8), count, task);
             case FORK_JOIN_POOL -> runOn(smallPool(), count, task);
             case COMMON_POOL -> runOn(ForkJoinPool.commonPool(), count, task);
-            case VIRTUAL_THREADS -> runOn(virtualThreads(), count, task);
+            case VIRTUAL_THREADS -> runOn(Executors.newVirtualThreadPerTaskExecutor(), count, task);
             case PARALLEL_STREAM ->
                     IntStream.range(0, count / 2 + 1)
                             .parallel()

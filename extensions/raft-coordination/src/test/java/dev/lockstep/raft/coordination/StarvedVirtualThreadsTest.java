@@ -2,14 +2,13 @@ package dev.lockstep.raft.coordination;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.raft.InstalledJdks;
+import dev.lockstep.raft.SeparateJvm;
 import dev.lockstep.raft.coordination.MemberAndClient.Side;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.node.RenewingSession;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -37,8 +36,7 @@ class StarvedVirtualThreadsTest {
 
     @Test
     void hostAndClientServeWhileNoVirtualThreadIsScheduled() throws Exception {
-        InstalledJdks.run(
-                InstalledJdks.withVirtualThreads(Comparator.naturalOrder()),
+        SeparateJvm.run(
                 directory,
                 List.of(
                         "-XX:TieredStopAtLevel=1",
@@ -96,7 +94,7 @@ class StarvedVirtualThreadsTest {
     }
 
     private static void starve(Shared shared) throws Exception {
-        ExecutorService virtual = BlockingContract.virtualThreads();
+        ExecutorService virtual = Executors.newVirtualThreadPerTaskExecutor();
         ExecutorService platform = Executors.newFixedThreadPool(PLATFORM_CALLERS);
         AtomicBoolean starving = new AtomicBoolean(true);
         CountDownLatch occupied = new CountDownLatch(CARRIERS);

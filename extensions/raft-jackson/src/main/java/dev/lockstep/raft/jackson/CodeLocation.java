@@ -79,6 +79,7 @@ record CodeLocation(long hash, List<String> classPath, @Nullable String problem)
         URL base = jar.toUri().toURL();
         for (var entries = new StringTokenizer(value == null ? "" : value);
                 entries.hasMoreTokens(); ) {
+            @SuppressWarnings("deprecation") // as the JDK does: an entry need not be a valid URI
             URL url = new URL(base, entries.nextToken());
             if (url.getProtocol().equals("file")) { // the JDK ignores others
                 urls.add(url.toString());

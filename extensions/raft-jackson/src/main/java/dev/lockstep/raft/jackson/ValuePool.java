@@ -153,10 +153,10 @@ final class ValuePool {
 
     /** Returns the value if it is new, else its earlier instance or a collection's content. */
     private Object intern(Object value, int hash, boolean admit) {
-        Segment segment = segments[hash >>> -SEGMENT_BITS];
+        Segment segment = segments[hash >>> (Integer.SIZE - SEGMENT_BITS)];
         if (segment == null) {
             segment = new Segment();
-            segments[hash >>> -SEGMENT_BITS] = segment;
+            segments[hash >>> (Integer.SIZE - SEGMENT_BITS)] = segment;
         }
         int mask = segment.hashes.length - 1;
         int slot = hash & mask;

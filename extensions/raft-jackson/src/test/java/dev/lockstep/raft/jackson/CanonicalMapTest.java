@@ -26,7 +26,8 @@ class CanonicalMapTest {
     void behavesLikeATreeInTheOrderOfStoredNames() {
         Random random = new Random(1);
         Map<Key, Integer> map = new Replica<>(new Grid(Map.of())).state().cells();
-        Map<Key, Integer> tree = new TreeMap<>(Comparator.comparing(Key::x).thenComparing(Key::y));
+        Map<Key, Integer> tree =
+                new TreeMap<>(Comparator.comparingInt(Key::x).thenComparingInt(Key::y));
         for (int step = 1; step <= 100_000; step++) {
             Key key = new Key(random.nextInt(60), random.nextInt(60));
             switch (random.nextInt(4)) {

@@ -154,6 +154,7 @@ class CodeFilesTest {
                         throw new IOException("must not be opened");
                     }
                 };
+        @SuppressWarnings("deprecation") // the text need not be a valid URI
         URL listed = new URL(null, spec, handler);
         try (var loader =
                 new URLClassLoader(new URL[] {app.toUri().toURL()}, null) {

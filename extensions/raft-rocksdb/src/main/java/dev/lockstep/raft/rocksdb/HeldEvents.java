@@ -19,12 +19,12 @@ final class HeldEvents implements EventSink {
 
     void begin(EventSink target) {
         this.target = target;
-        applying = Thread.currentThread().getId();
+        applying = Thread.currentThread().threadId();
     }
 
     @Override
     public void publish(String topic, Payload data) {
-        if (applying != Thread.currentThread().getId()) {
+        if (applying != Thread.currentThread().threadId()) {
             target.publish(topic, data); // reports the misuse
             return;
         }

@@ -113,6 +113,7 @@ public final class Table<K, V> {
     }
 
     /** Returns whether the keys are JSON, judged by their codec or by one stored key. */
+    @SuppressWarnings("ReferenceEquality") // the very same object is meant
     boolean hasJsonKeys(byte[] key) {
         if (keys == STRING || keys == LONG || keys == BYTES) {
             return false;

@@ -144,6 +144,7 @@ public final class EntryCacheLimiter {
         cachingReplicas++;
     }
 
+    @SuppressWarnings("ReferenceEquality") // the very same object is meant
     private void unlist(Account account) {
         Account next = account.next;
         if (next == null) {

@@ -148,6 +148,7 @@ public final class LoopWatch {
     }
 
     /** Restarts the wait of a loop whose running task has made progress. Thread-safe. */
+    @SuppressWarnings("ReferenceEquality") // the very same object is meant
     public void progressed(EventLoop loop) {
         for (Probe probe : probes) {
             if (probe.loop == loop) {
@@ -168,6 +169,7 @@ public final class LoopWatch {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality") // the very same object is meant
     private void check(EventLoop loop) {
         scheduleCheck(loop);
         long now = clock.nanoTime();
@@ -218,6 +220,7 @@ public final class LoopWatch {
         return stalled;
     }
 
+    @SuppressWarnings("ReferenceEquality") // the very same object is meant
     private void report(Probe probe, long nanos, long now) {
         if (probe.reported || !probe.reports.allows(now)) {
             return;

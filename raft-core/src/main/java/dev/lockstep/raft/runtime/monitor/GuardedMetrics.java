@@ -32,6 +32,7 @@ public final class GuardedMetrics implements RaftMetrics {
     }
 
     /** Wraps the metrics. {@code NONE} is returned as is, so that callers can skip measuring. */
+    @SuppressWarnings("ReferenceEquality") // the very same object is meant
     public static RaftMetrics of(RaftMetrics metrics) {
         return metrics == NONE || metrics instanceof GuardedMetrics
                 ? metrics
@@ -39,6 +40,7 @@ public final class GuardedMetrics implements RaftMetrics {
     }
 
     /** Returns metrics that call both receivers in order, even if one of them throws. */
+    @SuppressWarnings("ReferenceEquality") // the very same object is meant
     public static RaftMetrics both(RaftMetrics first, RaftMetrics second) {
         return first == NONE ? of(second) : new GuardedMetrics(of(first), second);
     }

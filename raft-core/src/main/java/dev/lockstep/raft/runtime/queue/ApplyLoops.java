@@ -218,6 +218,7 @@ public final class ApplyLoops {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality") // the very same object is meant
     private void isolate(ApplyQueue queue, ApplyScheduler from, EventLoop next) {
         EventLoop own = from.loop();
         if (!from.moveAwayFrom(queue, next)) {

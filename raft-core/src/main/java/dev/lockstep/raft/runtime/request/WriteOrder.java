@@ -42,7 +42,7 @@ public final class WriteOrder {
         if (LATEST.isEmpty() || SENDING.get() != null) {
             return null;
         }
-        long thread = Thread.currentThread().getId();
+        long thread = Thread.currentThread().threadId();
         return LATEST.subMap(new Place(thread, 0), new Place(thread + 1, 0)).values().stream()
                 .filter(write -> write.scope().equals(scope))
                 .findFirst()
@@ -51,7 +51,7 @@ public final class WriteOrder {
 
     /** Records that a write of the current thread waits in the queue with a given positive ID. */
     public static Place add(long queue, Waiting write) {
-        Place place = new Place(Thread.currentThread().getId(), queue);
+        Place place = new Place(Thread.currentThread().threadId(), queue);
         LATEST.put(place, write);
         return place;
     }

@@ -243,6 +243,7 @@ final class ReplayedReplica<C, R> implements Closeable {
         usable = true;
     }
 
+    @SuppressWarnings("ReferenceEquality") // the very same object is meant
     private void createMachine(@Nullable StateMachine previous) {
         StateMachine fresh = Objects.requireNonNull(machines.get(), "the supplier returned null");
         if (fresh == previous) {

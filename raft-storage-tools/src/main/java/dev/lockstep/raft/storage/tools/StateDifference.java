@@ -41,6 +41,7 @@ record StateDifference(String description) {
     }
 
     /** Compares the state machines, the log hashes and the sessions. */
+    @SuppressWarnings("ReferenceEquality") // the very same object is meant
     static StateDifference between(ReplayedReplica<?, ?> first, ReplayedReplica<?, ?> second)
             throws IOException {
         if (first.machine() == second.machine()) {

@@ -141,6 +141,7 @@ public final class VirtualTime {
      * Fails the run after the current event. Later errors are attached to the first as suppressed
      * exceptions.
      */
+    @SuppressWarnings("ReferenceEquality") // the very same object is meant
     public void fail(Throwable error) {
         if (failure == null) {
             failure = error;

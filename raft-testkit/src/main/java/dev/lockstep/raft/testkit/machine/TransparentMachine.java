@@ -29,6 +29,7 @@ public abstract class TransparentMachine extends ForwardingStateMachine
     }
 
     /** Returns this wrapper with only the interfaces that the wrapped state machine has. */
+    @SuppressWarnings("ReferenceEquality") // the very same object is meant
     public final StateMachine view() {
         return (StateMachine)
                 Proxy.newProxyInstance(

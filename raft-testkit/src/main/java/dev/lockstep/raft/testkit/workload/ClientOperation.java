@@ -145,7 +145,7 @@ final class ClientOperation<I, O> {
         } catch (SimulationError breach) {
             time.fail(breach);
         }
-        if (!read || level != ReadLevel.LOCAL) {
+        if (!read || !ReadLevel.LOCAL.equals(level)) {
             seenIndex = answer.index();
         }
         end(Operation.Outcome.OK);

@@ -59,7 +59,7 @@ public final class ResultIndexChecker {
             long startNanos) {}
 
     static boolean isLinearizable(ReadLevel level) {
-        return level == ReadLevel.LINEARIZABLE || level == ReadLevel.LEASE;
+        return ReadLevel.LINEARIZABLE.equals(level) || ReadLevel.LEASE.equals(level);
     }
 
     /** Returns the highest index of any completed write or linearizable read. */

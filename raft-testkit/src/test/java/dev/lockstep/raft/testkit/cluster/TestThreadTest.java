@@ -31,6 +31,7 @@ class TestThreadTest {
     }
 
     @Test
+    @SuppressWarnings("DistinctVarargsChecker") // each call returns a new value
     void waitOnForeignFutureFailsWithAdvice() {
         assertThatThrownBy(() -> CompletableFuture.allOf(ask(), ask()).join())
                 .hasRootCauseInstanceOf(IllegalStateException.class)

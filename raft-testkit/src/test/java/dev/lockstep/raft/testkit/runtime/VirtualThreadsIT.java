@@ -2,7 +2,6 @@ package dev.lockstep.raft.testkit.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.raft.InstalledJdks;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftGroup;
@@ -12,7 +11,6 @@ import dev.lockstep.raft.testkit.machines.Sum;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -26,10 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Clients on virtual threads, many more than there are carriers, of hosts as in production. The
- * Java that shows most runs the test, in a process of its own if the build runs on another one.
- */
+/** Clients on virtual threads, many more than there are carriers, of hosts as in production. */
 @Timeout(180)
 @Tag("slow")
 class VirtualThreadsIT {
@@ -44,35 +39,15 @@ class VirtualThreadsIT {
                     .proposalTimeout(Duration.ofSeconds(60))
                     .build();
 
-    /** Up to this one a thread that waits in a monitor, or holding one, holds its carrier. */
-    private static final int LAST_STRICT_JAVA = 23;
-
     @TempDir private Path directory;
-
-    /** By reflection, since the tests are compiled for Java 17. */
-    private static ExecutorService virtualThreads() throws Exception {
-        return (ExecutorService)
-                Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
-    }
 
     @Test
     void waitingDoesNotPinACarrierThread() throws Exception {
-        Path best =
-                InstalledJdks.withVirtualThreads(
-                        Comparator.comparing((Integer version) -> version <= LAST_STRICT_JAVA)
-                                .thenComparing(Comparator.naturalOrder()));
-        InstalledJdks.run(best, directory, List.of(), VirtualThreadsIT.class, directory.toString());
-    }
-
-    /**
-     * @param args a directory to write to
-     */
-    public static void main(String... args) throws Exception {
         List<RecordedEvent> pinned;
         try (Recording recording = new Recording();
                 RaftCluster cluster = RaftCluster.real(NODES.size())) {
             ReplicatedGroup<Sum> sum = cluster.options(LONG_TIMEOUTS).open("sum", Sum::new);
-            ExecutorService clients = virtualThreads();
+            ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor();
             for (String node : NODES) { // to load a class holds a carrier once
                 assertThat(clients.submit(() -> work(sum.on(node))).get()).isPositive();
             }
@@ -93,7 +68,7 @@ class VirtualThreadsIT {
             assertThat(sum.on("n1").read(Payload.EMPTY).join().asLong())
                     .isEqualTo(CLIENTS + NODES.size());
             recording.stop();
-            Path file = Path.of(args[0], "of.jfr");
+            Path file = directory.resolve("of.jfr");
             recording.dump(file);
             pinned = RecordingFile.readAllEvents(file);
         }

@@ -7,12 +7,9 @@ import java.util.List;
 
 /**
  * Prepares a faster start. Writes {@code jvm.options}, an argument file for {@code java}, to the
- * given directory. On Java 25 or later the file selects an ahead-of-time cache of a training run;
- * on earlier versions it is empty.
+ * given directory. The file selects an ahead-of-time cache of a training run.
  */
 public final class AotCache {
-    private static final int FIRST_JAVA_VERSION = 25;
-
     /** Permits Netty's native transport. The cache is valid only if training had this flag too. */
     private static final String NATIVE_ACCESS = "--enable-native-access=ALL-UNNAMED";
 
@@ -24,17 +21,14 @@ public final class AotCache {
             System.exit(2);
         }
         Path directory = Path.of(args[0]).toAbsolutePath();
-        List<String> options = List.of();
-        if (Runtime.version().feature() >= FIRST_JAVA_VERSION) {
-            // The cache needs the jars in this order, and a wildcard's order depends on the file
-            // system.
-            String classPath = System.getProperty("java.class.path");
-            Path cache = directory.resolve("server.aot");
-            train(classPath, cache);
-            options =
-                    List.of(NATIVE_ACCESS, "-cp", quote(classPath), quote("-XX:AOTCache=" + cache));
-        }
-        Files.write(directory.resolve("jvm.options"), options);
+        // The cache needs the jars in this order, and a wildcard's order depends on the file
+        // system.
+        String classPath = System.getProperty("java.class.path");
+        Path cache = directory.resolve("server.aot");
+        train(classPath, cache);
+        Files.write(
+                directory.resolve("jvm.options"),
+                List.of(NATIVE_ACCESS, "-cp", quote(classPath), quote("-XX:AOTCache=" + cache)));
     }
 
     private static String quote(String argument) {

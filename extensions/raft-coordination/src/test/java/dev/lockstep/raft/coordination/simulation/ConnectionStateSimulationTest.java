@@ -126,6 +126,7 @@ class ConnectionStateSimulationTest {
     }
 
     /** Like the real client, does not leave a poll on a connection that it no longer uses. */
+    @SuppressWarnings("UndefinedEquals") // the keys are compared by identity
     private static GroupClient movingPolls(ClientLink link) {
         GroupClient group = link.group();
         Map<CompletableFuture<?>, Object> polls = new LinkedHashMap<>();

@@ -84,6 +84,7 @@ final class NodeIdClaims {
         claim.closeAll();
     }
 
+    @SuppressWarnings("ReferenceEquality") // the very same object is meant
     void release(NodeId node, Channel channel) {
         Claim claim = byNode.get(node);
         if (claim == null) {

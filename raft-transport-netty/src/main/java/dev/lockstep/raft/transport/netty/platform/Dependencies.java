@@ -164,6 +164,7 @@ public final class Dependencies {
                     Class.forName(className, false, Dependencies.class.getClassLoader())
                             .getResource("/" + className.replace('.', '/') + ".class");
             String root = "../".repeat((int) className.chars().filter(c -> c == '.').count());
+            @SuppressWarnings("deprecation") // URI resolves nothing against a jar: URL
             URLConnection resource =
                     new URL(file, root + "META-INF/io.netty.versions.properties").openConnection();
             resource.setUseCaches(false);

@@ -37,7 +37,7 @@ final class Netty42EventLoopGroup extends MultiThreadIoEventLoopGroup {
                 Integer.MAX_VALUE,
                 RejectedExecutionHandlers.reject(),
                 TASKS_MILLIS) {
-            /** Survives an error, because only this thread can close the sockets. */
+            // Survives an error, because only this thread can close the sockets.
             @Override
             protected void run() {
                 do {

@@ -20,6 +20,7 @@ public final class SharedPool {
     private SharedPool() {}
 
     /** Returns this pool in place of Netty's default pool, and any other allocator unchanged. */
+    @SuppressWarnings("ReferenceEquality") // the very same object is meant
     public static ByteBufAllocator replaceDefault(ByteBufAllocator allocator) {
         return allocator == PooledByteBufAllocator.DEFAULT ? INSTANCE : allocator;
     }

@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class NoncesTest {
     @Test
+    @SuppressWarnings("DistinctVarargsChecker") // each call returns a new value
     void valuesRepeatNeitherInOneGeneratorNorInAnother() {
         assertThat(LongStream.concat(draw(), draw()).toArray()).doesNotHaveDuplicates();
     }

@@ -58,6 +58,7 @@ class SharedPoolTest {
     static final class Senders {
         private Senders() {}
 
+        @SuppressWarnings("ReferenceEquality") // the very same object is meant
         public static void main(String[] args) {
             var pool = (PooledByteBufAllocator) BoundedAllocator.SHARED;
             Phaser reported = new Phaser(1);

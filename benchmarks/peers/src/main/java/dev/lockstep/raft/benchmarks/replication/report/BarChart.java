@@ -15,6 +15,8 @@ final class BarChart {
     private static final int BAR_START = 104;
     private static final int BAR_LENGTH = 200;
     private static final int LINE = 19;
+
+    @SuppressWarnings("InlineFormatString") // too long to read in the call
     private static final String DOCUMENT =
             """
             <svg xmlns="http://www.w3.org/2000/svg" width="%1$s" height="%2$s" viewBox="0 0 %1$s %2$s"

@@ -25,6 +25,7 @@ public final class CoordinationMetrics {
     }
 
     /** Records how long an acquisition that starts now takes to be granted or given up. */
+    @SuppressWarnings("ReferenceEquality") // the very same object is meant
     public void measure(Acquisition acquisition) {
         if (metrics != RaftMetrics.NONE) {
             long startNanos = connection.clock().nanoTime();
