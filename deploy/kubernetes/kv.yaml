@@ -72,7 +72,9 @@ spec:
   serviceName: kv-peers
   podManagementPolicy: Parallel # bootstrap needs all pods, and readiness needs a quorum
   updateStrategy:
-    type: OnDelete # RollingUpdate can stop a pod while another is down; use rollout.sh
+    type: RollingUpdate
+    rollingUpdate: # without a partition, a deleted pod can return with the old template
+      partition: 0
   minReadySeconds: 10
   selector:
     matchLabels:
@@ -82,7 +84,7 @@ spec:
       labels:
         app.kubernetes.io/name: lockstep-kv
     spec:
-      terminationGracePeriodSeconds: 30
+      terminationGracePeriodSeconds: 930
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
@@ -143,6 +145,9 @@ spec:
             - {name: redis, containerPort: 6379}
             - {name: raft, containerPort: 7100}
             - {name: admin, containerPort: 8080}
+          lifecycle:
+            preStop: # the node serves and votes until the quorum can spare it
+              httpGet: {path: "/pre-stop?timeoutSeconds=900", port: admin}
           startupProbe: # the port opens after log recovery; allow ten minutes
             httpGet: {path: /live, port: admin}
             periodSeconds: 2
@@ -153,6 +158,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 30 # limits the hook, which also runs before this restart
           readinessProbe: # an election does not take the pods out of service
             httpGet: {path: /ready, port: admin}
             periodSeconds: 2

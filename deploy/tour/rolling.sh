@@ -1,7 +1,6 @@
 # shellcheck shell=bash
-# Sourced by steps.sh: the steps with rollingUpdate.enabled and join. Each needs only the step image.
-# None runs rollout.sh, and only the restore needs the lockstep command.
-rolling=rollingUpdate.enabled=true,join=true,config.autopilot\\.enabled=true
+# Sourced by steps.sh: the steps that use only Helm and kubectl. Each needs only the step image.
+rolling=join=true,config.autopilot\\.enabled=true
 
 # Runs a function under the writer. Arguments: FUNCTION FULL_NODES_AFTERWARDS [ARGUMENT...]
 measure() {
@@ -139,31 +138,15 @@ step_rolling_service() {
     run_life_cycle kv-4
 }
 
-# Moves the last release's chart and image to rolling updates. The chart refuses that while a pod is down.
-step_rolling_move() {
-    local move=(--set 'image.tag=local,rollingUpdate.enabled=true,join=true')
-    install_last_release
-    kubectl cordon tour
-    kubectl delete pod kv-0
-    await kubectl wait statefulset/kv --for 'jsonpath={.status.readyReplicas}=2'
-    [[ $(upgrade "${move[@]}" 2>&1) == *"once all pods are ready"* ]] || fail "pods without a hook may stop"
-    kubectl uncordon tour
-    await kubectl wait statefulset/kv --for 'jsonpath={.status.readyReplicas}=3'
-    measure upgrade_and_wait 3 "${move[@]}"
-    expect_rolled_out local
-    expect_on_all_pods '.spec.containers[0].lifecycle.preStop.httpGet.port' admin
-}
-
-# Moves two nodes and a witness to rolling updates. Their StatefulSets then roll at the same time.
+# Moves two nodes and a witness from the last release. Their StatefulSets then roll at the same time.
 step_rolling_witness() {
     release=pair
-    install_rolling --set replicas=2,witness.enabled=true,rollingUpdate.enabled=false
+    install_last_release --set replicas=2,witness.enabled=true,backups.enabled=false
     ready pair-{0,1,witness-0}
     await kubectl wait statefulset/pair --for 'jsonpath={.status.readyReplicas}=2'
-    measure upgrade_and_wait 2 --set rollingUpdate.enabled=true
     measure upgrade_and_wait 2
-    expect_on_all_pods '.spec.containers[0].lifecycle.preStop.httpGet.port' admin
     measure upgrade_image 2 next
+    expect_on_all_pods '.spec.containers[0].lifecycle.preStop.httpGet.port' admin
     measure upgrade_while_a_pod_is_down 2 local
     remove_release
 }
@@ -173,34 +156,17 @@ delete_two_pods() {
     ready kv-{0..2}
 }
 
-# Corrects an installation with a wrong image, on which a rolling update cannot proceed. Then deletes two pods at once.
+# Deletes two pods at once. Then uninstalls while a pod is down, and ends the wait of the others.
 step_rolling_mistakes() {
-    uninstall
-    helm install kv "$chart" -f deploy/tour/values.yaml --set "$rolling,image.tag=typo,image.pullPolicy=Never" >/dev/null
-    await kubectl get pod kv-{0..2}
-    upgrade --set image.tag=local
-    started kv-2
-    kubectl delete pod kv-0 kv-1 kv-2 --timeout 30s
-    ready kv-{0..2}
-    measure delete_two_pods 3
-}
-
-add_backup_claim() {
-    local pod
-    kubectl delete statefulset kv --cascade=orphan >/dev/null
-    upgrade --set backups.enabled=true
-    for pod in kv-{0..2}; do kubectl delete pod "$pod" >/dev/null; done
-    kubectl rollout status statefulset/kv --timeout 3m >/dev/null
-    expect_on_all_pods '.spec.containers[0].volumeMounts[?(@.name=="backups")].mountPath' /backups
-}
-
-# Runs the procedures that delete the StatefulSet: adding the backup claim, and a restore.
-step_rolling_restore() {
     install_rolling
-    measure add_backup_claim 3
-    start_writer
-    back_up 3
-    restore_release kv-restored
-    ready kv-{0..2}
-    check_restored 3
+    measure delete_two_pods 3
+    kubectl cordon tour >/dev/null
+    kubectl delete pod kv-0 >/dev/null
+    helm uninstall kv >/dev/null
+    await logs_have kv-1 "waits before it stops: group"
+    sleep 10
+    kubectl get pod kv-1 kv-2 >/dev/null || fail "an outage was taken for an uninstallation"
+    kubectl exec kv-1 -- sh -c 'kill 1'
+    await has_no_pods
+    kubectl uncordon tour >/dev/null
 }

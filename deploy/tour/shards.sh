@@ -88,9 +88,8 @@ step_shards_shrink() {
     check_writes 3
 }
 
-# Moves to rolling updates, and upgrades while a pod is down.
+# Upgrades while a pod is down.
 step_shards_rolling() {
-    measure upgrade_and_wait 3 --set rollingUpdate.enabled=true
     measure upgrade_while_a_pod_is_down 3 next
     remove_release
 }

@@ -8,7 +8,6 @@ source deploy/tour/shards.sh
 source deploy/tour/rolling.sh
 chart=deploy/helm/lockstep
 release=kv
-export POLL_SECONDS=1 ATTEMPTS=120
 
 fail() {
     echo "FAILED: $1" >&2
@@ -77,7 +76,7 @@ upgrade() {
 }
 
 roll_out() {
-    deploy/kubernetes/rollout.sh --release "$release" --namespace default
+    kubectl rollout status statefulset --timeout 5m >/dev/null
 }
 
 uninstall() {
@@ -218,12 +217,18 @@ step_rotate() {
     check_writes 3
 }
 
+replace_pods_in_order() {
+    local pod
+    for pod in kv-{0..2}; do kubectl delete pod "$pod" >/dev/null; done
+    roll_out
+}
+
 # Rolls out another tag of the same image, and adds the backup claim.
 step_upgrade() {
     start_writer
     kubectl delete statefulset kv --cascade=orphan
     upgrade --set image.tag=next,backups.enabled=true,backups.interval=1m
-    roll_out
+    replace_pods_in_order
     expect_on_all_pods '.spec.containers[0].image' lockstep-kv:next
     expect_on_all_pods '.spec.containers[0].volumeMounts[?(@.name=="backups")].mountPath' /backups
     check_writes 3
@@ -278,18 +283,17 @@ step_restore() {
     check_restored 3
 }
 
-# Corrects an installation with a wrong image and too few machines, a restore that ended with no node restored, and
-# one that ended without the new name.
+# Corrects an installation with a wrong image, on which a rolling update cannot proceed, a restore that ended with no
+# node restored, and one that ended without the new name.
 step_mistakes() {
     local pod
     uninstall
-    helm install kv $chart -f deploy/tour/values.yaml --set image.tag=typo,antiAffinity=required >/dev/null
+    helm install kv $chart -f deploy/tour/values.yaml --set image.tag=typo,image.pullPolicy=Never >/dev/null
     await kubectl get pod kv-{0..2}
     upgrade --set image.tag=local
-    ! ATTEMPTS=5 roll_out || fail "three pods fit one machine"
-    started "$(kubectl get pods -o 'jsonpath={.items[?(@.spec.nodeName)].metadata.name}')"
-    upgrade --set antiAffinity=none
-    roll_out
+    started kv-2
+    kubectl delete pod kv-0 kv-1 kv-2 --timeout 30s
+    ready kv-{0..2}
     start_writer
     back_up 3
 
@@ -338,31 +342,34 @@ step_resync() {
     check_writes 3
 }
 
-# Installs the last release's chart and image.
+# Installs the last release's chart and image. Arguments: HELM_OPTION...
 install_last_release() {
     local old=$STATE/last-release
     uninstall
     DOCKER_BUILDKIT=0 docker build -q --network host --build-arg BASE=base -t lockstep-kv:released "$old/examples/kv"
     docker save lockstep-kv:released | ctr -n k8s.io images import -
-    helm install kv "$old/$chart" -f deploy/tour/values.yaml --set image.tag=released >/dev/null
-    ready kv-{0..2}
+    helm install "$release" "$old/$chart" -f deploy/tour/values.yaml --set image.tag=released "$@" >/dev/null
 }
 
-# Installs the last release's chart and image, upgrades one after the other, rotates the secrets, and returns to the
-# old image.
+# Moves the last release to this chart, which refuses that while a pod is down, and then to this image. Rolls a bad
+# image back, rotates the secrets, and returns to the old image.
 step_release() {
     install_last_release
+    ready kv-{0..2}
+    kubectl cordon tour
+    kubectl delete pod kv-0
+    await kubectl wait statefulset/kv --for 'jsonpath={.status.readyReplicas}=2'
+    [[ $(upgrade 2>&1) == *"once all pods are ready"* ]] || fail "pods without a hook may stop"
+    kubectl uncordon tour
+    await kubectl wait statefulset/kv --for 'jsonpath={.status.readyReplicas}=3'
+    measure upgrade_and_wait 3
+    expect_on_all_pods '.spec.containers[0].lifecycle.preStop.httpGet.port' admin
+    measure roll_back_a_bad_image 3 released
+    measure upgrade_image 3 local
     start_writer
-    helm upgrade kv $chart --reuse-values >/dev/null
-    [[ $(roll_out) == All* ]] || fail "the new chart alone has changed the pods"
-    upgrade --set image.tag=local
-    roll_out
-    expect_on_all_pods '.spec.containers[0].image' lockstep-kv:local
     upgrade --set admin.existingSecret=kv-admin,password.generate=false,password.existingSecret=kv-password
     rotate_secrets
-    upgrade --set image.tag=released
-    roll_out
-    expect_on_all_pods '.spec.containers[0].image' lockstep-kv:released
+    upgrade_image released
     check_writes 3
 }
 
@@ -411,7 +418,7 @@ apply_manifest() {
         kubectl apply -f -
 }
 
-# Applies kv.yaml, rolls out with a copied jar, and restores with restore.yaml.
+# Applies kv.yaml, restarts the pods, and restores with restore.yaml.
 step_manifest() {
     uninstall
     kubectl create secret generic kv-admin --from-literal "token=$(openssl rand -hex 32)"
@@ -419,7 +426,7 @@ step_manifest() {
     ready kv-{0..2}
     start_writer
     kubectl rollout restart statefulset/kv
-    deploy/kubernetes/rollout.sh examples/kv/target/lockstep.jar
+    roll_out
 
     back_up 3
     stop_pods

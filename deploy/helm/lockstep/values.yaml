@@ -86,8 +86,7 @@ resources: # no CPU limit: throttling delays heartbeats
   requests: {cpu: "1", memory: 2Gi}
   limits: {memory: 2Gi}
 javaOptions: -XX:MaxRAMPercentage=50 # leaves memory for direct buffers and the page cache
-rollingUpdate:
-  enabled: false # Kubernetes replaces the pods, and each waits until it is safe to stop; otherwise use rollout.sh
+rollingUpdate: # Kubernetes replaces the pods, and each waits until it is safe to stop
   maxWaitSeconds: 900 # a pod then stops even if the quorum needs it; added to terminationGracePeriodSeconds
 minReadySeconds: 10
 terminationGracePeriodSeconds: 30 # a node may take 20 s to hand over and finish its requests

@@ -45,9 +45,7 @@
             "command and roll out.") . $.Release.Namespace $name) }}
     {{- end }}
   {{- end }}
-  {{- if and (include "lockstep.maxWaitSeconds" .) (include "lockstep.podsWithoutHook" .) }}
-    {{- include "lockstep.checkFirstRollingUpdate" . }}
-  {{- end }}
+  {{- include "lockstep.checkFirstRollingUpdate" . }}
   {{- $directory := coalesce $env.LOCKSTEP_DATA $env.LOCKSTEP_STORAGE_DIRECTORY "/data/raft" | clean }}
   {{- if ne $directory "/data/raft" }}
     {{- fail (printf (cat "The nodes keep their data in %s, and would start empty in the chart's /data/raft."
@@ -65,20 +63,24 @@
 {{- end }}
 
 {{/*
-The pods that the first rolling update replaces have no hook yet, so none may be down. An update that has begun is not
-refused, because the next upgrade may be its correction.
+Checks the move from the strategy OnDelete. Its pods have no hook yet, so none may be down, and a rollback to it replaces
+no pod, so the image must stay. If no pod is ready, there is no quorum to lose, and the upgrade may be the fix.
 */}}
 {{- define "lockstep.checkFirstRollingUpdate" }}
-{{- $name := include "lockstep.baseName" . }}
-{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
-{{- if eq (dig "spec" "updateStrategy" "type" "" $set) "OnDelete" }}
+{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "lockstep.baseName" .) }}
+{{- if and (eq (dig "spec" "updateStrategy" "type" "" $set) "OnDelete") (dig "status" "readyReplicas" 0 $set) }}
   {{- range include "lockstep.statefulSets" . | splitList " " }}
     {{- with lookup "apps/v1" "StatefulSet" $.Release.Namespace . }}
       {{- if lt (dig "status" "readyReplicas" 0 . | int) (int .spec.replicas) }}
         {{- fail (printf (cat "A pod of %s is not ready, and the running pods do not wait for it yet, so a rolling update"
-              "could cost the quorum. Set rollingUpdate.enabled once all pods are ready.") .metadata.name) }}
+              "could cost the quorum. Repeat this upgrade once all pods are ready.") .metadata.name) }}
       {{- end }}
     {{- end }}
+  {{- end }}
+  {{- $image := (first $set.spec.template.spec.containers).image }}
+  {{- if and .Release.IsUpgrade (ne $image (include "lockstep.image" .)) }}
+    {{- fail (printf (cat "This upgrade turns on rolling updates, and a rollback of it would leave a broken pod in place."
+          "Run it with --wait and the installed image %s, and change the image in the next upgrade.") $image) }}
   {{- end }}
 {{- end }}
 {{- end }}

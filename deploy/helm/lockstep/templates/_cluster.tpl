@@ -72,11 +72,7 @@ matchLabels:
 {{- join "," $keys }}
 {{- end }}
 
-{{/* The next four are empty if the feature is off. With --reuse-values, a newer value may lack its defaults. */}}
-{{- define "lockstep.maxWaitSeconds" -}}
-{{ with .Values.rollingUpdate }}{{ if .enabled }}{{ default 900 .maxWaitSeconds | int }}{{ end }}{{ end }}
-{{- end }}
-
+{{/* The next three are empty if the feature is off. With --reuse-values, a newer value may lack its defaults. */}}
 {{- define "lockstep.shardsPort" -}}
 {{ with .Values.shards }}{{ if .enabled }}{{ default 7200 .port }}{{ end }}{{ end }}
 {{- end }}

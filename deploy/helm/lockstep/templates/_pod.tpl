@@ -1,7 +1,7 @@
 {{/* The spec of a node's pod. Takes the context that statefulsets.yaml builds. */}}
 {{- define "lockstep.pod" -}}
 {{- $v := .Values -}}
-{{- $grace := add $v.terminationGracePeriodSeconds (include "lockstep.maxWaitSeconds" . | default 0) -}}
+{{- $grace := add $v.terminationGracePeriodSeconds $v.rollingUpdate.maxWaitSeconds -}}
 terminationGracePeriodSeconds: {{ ternary 10 $grace $v.restore.enabled }}
 automountServiceAccountToken: {{ not (empty .own.serviceAccountName) }}
 enableServiceLinks: false
@@ -91,11 +91,9 @@ ports:
   - {name: shards, containerPort: {{ . }}}
   {{- end }}
   - {name: admin, containerPort: {{ .Values.admin.port }}}
-{{- with include "lockstep.maxWaitSeconds" . }}
 lifecycle:
   preStop: # the node serves and votes until the quorum can spare it
-    httpGet: {path: "/pre-stop?timeoutSeconds={{ . }}", port: admin}
-{{- end }}
+    httpGet: {path: "/pre-stop?timeoutSeconds={{ int .Values.rollingUpdate.maxWaitSeconds }}", port: admin}
 startupProbe: # the port opens after log recovery; allow ten minutes
   httpGet: {path: /live, port: admin}
   periodSeconds: 2
@@ -106,9 +104,7 @@ livenessProbe:
   periodSeconds: 10
   timeoutSeconds: 5
   failureThreshold: 6
-  {{- if include "lockstep.maxWaitSeconds" . }}
   terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }} # limits the hook, which also runs before this restart
-  {{- end }}
 readinessProbe: # an election does not take the pods out of service
   httpGet: {path: /ready, port: admin}
   periodSeconds: 2

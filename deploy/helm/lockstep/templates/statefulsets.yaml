@@ -34,12 +34,9 @@ spec:
   podManagementPolicy: Parallel # bootstrap needs all pods, and readiness needs a quorum
   {{- if not $v.restore.enabled }}
   updateStrategy:
-    {{- if and (include "lockstep.maxWaitSeconds" $) (not (and $witness (include "lockstep.podsWithoutHook" $))) }}
     type: RollingUpdate
-    rollingUpdate: {partition: 0} # without it, a deleted pod can return with the old template
-    {{- else }}
-    type: OnDelete # RollingUpdate can stop a pod while another is down; use rollout.sh
-    {{- end }}
+    rollingUpdate: # without a partition, a deleted pod can return with the old template
+      partition: {{ if and $witness (include "lockstep.podsWithoutHook" $) }}1{{ else }}0{{ end }}
   minReadySeconds: {{ $v.minReadySeconds }}
   {{- end }}
   selector:

@@ -65,7 +65,8 @@ class KubernetesManifestTest {
     void podsStartTogetherAndStopOnlyWithinTheDisruptionBudget() throws IOException {
         Object set = document(MANIFEST, "StatefulSet");
         assertThat(get(set, "spec.podManagementPolicy")).isEqualTo("Parallel");
-        assertThat(get(set, "spec.updateStrategy")).isEqualTo(Map.of("type", "OnDelete"));
+        assertThat(get(set, "spec.updateStrategy.type")).isEqualTo("RollingUpdate");
+        assertThat(get(set, "spec.template.spec.containers").toString()).contains("/pre-stop");
 
         Object budget = document(MANIFEST, "PodDisruptionBudget");
         assertThat(get(budget, "metadata.name")).isEqualTo(get(set, "metadata.name"));

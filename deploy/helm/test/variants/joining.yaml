@@ -1,3 +1,2 @@
-rollingUpdate: {enabled: true}
 join: true
 config: {autopilot.enabled: true}
