@@ -196,8 +196,19 @@ class PreStopTest {
         assertThat(read(first)).contains(" 200 ");
         stop("a");
         for (Socket hook : List.of(send("b", WAIT), send("c", WAIT))) {
-            assertThat(read(hook)).contains(" 200 ", "all running voters are terminating");
+            assertThat(read(hook)).contains(" 200 ", "all voters are terminating");
         }
+    }
+
+    @Test
+    void outageIsNoUninstallation() throws Exception {
+        startCluster("a", "b", "c");
+        stop("a");
+        awaitWrite("b");
+        Socket other = send("b", WAIT);
+
+        assertThat(get("c", "/pre-stop?timeoutSeconds=4")).contains(" 503 ", "waiting for a");
+        assertThat(hasResponse(other)).isFalse();
     }
 
     private void takeTurns(String one, String other) throws Exception {

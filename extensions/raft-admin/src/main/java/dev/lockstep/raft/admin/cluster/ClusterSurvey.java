@@ -37,6 +37,9 @@ public final class ClusterSurvey {
     private final SharedCall<Survey> surveys;
     private volatile Map<String, GroupSafety> knownGroups = Map.of();
 
+    /** Whether the requests tell the peers that this node is terminating. */
+    volatile boolean isTerminating;
+
     /** The reports of the nodes that responded, by node, and the conclusions from them. */
     record Survey(
             Map<String, NodeReport> reports, Map<String, GroupSafety> groups, ClusterView view) {
@@ -164,11 +167,12 @@ public final class ClusterSurvey {
         Map<String, NodeReport> reports = new ConcurrentHashMap<>(Map.of(self.node(), own));
         Map<String, String> errors = new ConcurrentHashMap<>();
         List<CompletableFuture<?>> calls = new ArrayList<>();
+        String query = isTerminating ? "&" + PreStop.TERMINATING + "=" + self.node() : "";
         for (String peer : peers) {
             Duration timeout =
                     self.connectedPeers().contains(peer) ? TIMEOUT : DISCONNECTED_TIMEOUT;
             calls.add(
-                    ask(peer, NodeReport.PATH, "", NodeReport.class, timeout)
+                    ask(peer, NodeReport.PATH, query, NodeReport.class, timeout)
                             .handle(
                                     (report, failure) ->
                                             failure == null

@@ -30,6 +30,12 @@ public final class PreStop {
     /** The outcome on a host that is already closing. */
     public static final Outcome CLOSING = new Outcome(false, "the host is closing");
 
+    /** The parameter in which a terminating node names itself when it asks for a report. */
+    public static final String TERMINATING = "terminating";
+
+    /** In an uninstallation, a peer may be gone for this long before this node's wait begins. */
+    private static final long SKEW_NANOS = Duration.ofSeconds(10).toNanos();
+
     private static final long POLL_MILLIS = 500;
 
     /** Covers the time from the response until the application closes its host. */
@@ -41,6 +47,9 @@ public final class PreStop {
     private final ClusterSurvey surveys;
     private final Executor executor;
     private final List<CompletableFuture<Outcome>> callers = new ArrayList<>();
+
+    /** When each peer last said that it is terminating. */
+    private final Map<String, Long> terminatingNanos = new HashMap<>();
 
     /** Not null while a survey is running or scheduled. */
     private @Nullable StopDecision decision;
@@ -70,6 +79,13 @@ public final class PreStop {
         return decision == null ? null : decision.phase();
     }
 
+    /** Records the value of {@link #TERMINATING}. Only known peers count, which bounds the map. */
+    public synchronized void peerTerminates(@Nullable String peer) {
+        if (peer != null && host.peers().stream().anyMatch(node -> node.value().equals(peer))) {
+            terminatingNanos.put(peer, System.nanoTime());
+        }
+    }
+
     /** Starts a wait. Cancelling the result ends it. */
     @SuppressWarnings("FutureReturnValueIgnored") // the callbacks cannot fail
     public synchronized CompletableFuture<Outcome> await(Duration timeout) {
@@ -85,6 +101,7 @@ public final class PreStop {
         if (decision == null) {
             LOG.info("{}: waits up to {} s until it is safe to stop", node(), timeout.toSeconds());
             decision = new StopDecision(node(), longestElectionTimeout());
+            surveys.isTerminating = true;
             beganNanos = System.nanoTime();
             reason = "its peers have not responded yet";
             poll();
@@ -109,7 +126,7 @@ public final class PreStop {
     @SuppressWarnings("FutureReturnValueIgnored") // fails only once the endpoint has closed
     private synchronized void evaluate(ClusterSurvey.@Nullable Survey survey) {
         if (decision == null || callers.isEmpty()) {
-            decision = null;
+            end();
             return;
         }
         if (survey != null) {
@@ -118,10 +135,12 @@ public final class PreStop {
             host.groups().stream()
                     .filter(PreStop::hasLostItsVote)
                     .forEach(group -> groups.remove(group.id().name()));
+            terminatingNanos.values().removeIf(nanos -> System.nanoTime() - nanos > SKEW_NANOS);
+            decision.heardFrom(terminatingNanos.keySet());
             StopDecision.Verdict verdict = decision.next(survey.reports(), groups, elapsed);
             if (verdict.stop()) {
                 LOG.info("{}: may stop: {}", node(), verdict.reason());
-                decision = null;
+                end();
                 answer(new Outcome(false, verdict.reason()));
                 return;
             }
@@ -131,6 +150,11 @@ public final class PreStop {
             }
         }
         after(POLL_MILLIS).thenRunAsync(this::poll, executor);
+    }
+
+    private void end() {
+        decision = null;
+        surveys.isTerminating = false;
     }
 
     private static boolean hasLostItsVote(RaftGroup group) {

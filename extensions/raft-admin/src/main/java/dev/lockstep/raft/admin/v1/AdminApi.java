@@ -240,7 +240,10 @@ public final class AdminApi implements AutoCloseable {
                         case NodeFacts.PATH ->
                                 CompletableFuture.completedFuture(FactsCollector.collect(host));
                         case Diagnosis.PATH -> diagnose();
-                        case NodeReport.PATH -> reports.get();
+                        case NodeReport.PATH -> {
+                            preStop.peerTerminates(query.apply(PreStop.TERMINATING));
+                            yield reports.get();
+                        }
                         case "/v1/coordination" ->
                                 CompletableFuture.completedFuture(coordination.groups());
                         case OptionsInfo.PATH ->
