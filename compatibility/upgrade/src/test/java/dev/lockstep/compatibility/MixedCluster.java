@@ -148,7 +148,12 @@ final class MixedCluster implements AutoCloseable {
     void restore(Version version, Path set, String node) throws IOException, InterruptedException {
         List<String> words =
                 new ArrayList<>(List.of("storage", "restore", set.toString(), "--yes"));
-        words.addAll(List.of("--cluster=" + name, "--node=" + node, "--into=" + data(node)));
+        words.addAll(
+                List.of(
+                        "--cluster=" + name,
+                        "--node=" + node,
+                        "--voters=" + node,
+                        "--into=" + data(node)));
         version.lockstep(words).requireSuccess();
         start(version, node);
     }

@@ -152,6 +152,7 @@ class JobQueueTest {
                 "--into=" + root.resolve(name),
                 "--cluster=" + name,
                 "--node=n1",
+                "--voters=n1",
                 "--yes"
             };
             assertThat(Main.commandLine().execute(restore)).isZero();

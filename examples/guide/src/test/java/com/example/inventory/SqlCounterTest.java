@@ -105,6 +105,7 @@ class SqlCounterTest {
             "--into=" + restored,
             "--cluster=shop2",
             "--node=n1",
+            "--voters=n1",
             "--yes"
         };
         try (var counter = new SqlCounter(connect(root.resolve("old.db")));

@@ -258,7 +258,14 @@ public final class Tour {
 
     private void checkRestore(Path backup, List<String> groups, long count) throws Exception {
         Path data = root.resolve("restored " + backup.getFileName());
-        tool("restore", backup.toString(), "--into=" + data, "--cluster=new", "--node=n1", "--yes");
+        tool(
+                "restore",
+                backup.toString(),
+                "--into=" + data,
+                "--cluster=new",
+                "--node=n1",
+                "--voters=n1",
+                "--yes");
         try (RaftHost host = alone("new", "n1", data).start()) {
             for (String name : groups) {
                 checkCount(host.open(name, new Counter()), count);

@@ -187,7 +187,7 @@ class AllGroupsTest {
         List<Object> arguments = new ArrayList<>(List.of(directory.resolve("restored")));
         arguments.addAll(List.of(sources));
         return run(
-                "storage restore --yes --index-floor 1 --cluster new --node m1 --into",
+                "storage restore --yes --index-floor 1 --cluster new --node m1 --voters m1 --into",
                 arguments.toArray());
     }
 

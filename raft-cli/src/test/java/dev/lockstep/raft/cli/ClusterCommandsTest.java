@@ -56,7 +56,8 @@ class ClusterCommandsTest {
     private final Map<String, String> environment =
             new HashMap<>(Map.of("LOCKSTEPCTL_TOKEN", TOKEN));
     private static final String TOKEN = "a-long-enough-test-token";
-    private static final String RESTORE = "storage restore --yes --cluster new --node m1 --into";
+    private static final String RESTORE =
+            "storage restore --yes --cluster new --node m1 --voters m1 --into";
     @TempDir Path directory;
 
     private final HeldPorts ports = new HeldPorts();

@@ -64,7 +64,8 @@ class FilePermissionsTest {
         run("storage move-snapshots @/mount --to @/moved --yes").prints("");
         run("storage export @/mount --group g --to @/exported.backup").prints("");
         for (String into : List.of("restored", "empty")) {
-            run("storage restore @/g.backup --cluster c --node n1 --yes --into @/" + into)
+            run("storage restore @/g.backup --cluster c --node n1 --voters n1 --yes --into @/"
+                            + into)
                     .prints("");
         }
         run("storage rescue @/restored --into @/rescued --yes").prints("");

@@ -229,7 +229,7 @@ class ScheduledBackupsTest {
         Path set = awaitSetOtherThan(null);
         Run.of(
                         Map.of(),
-                        "storage restore --yes --cluster new --node n1 --into",
+                        "storage restore --yes --cluster new --node n1 --voters n1 --into",
                         directory.resolve("new"),
                         set)
                 .prints("group 'a'", "group b was not saved");

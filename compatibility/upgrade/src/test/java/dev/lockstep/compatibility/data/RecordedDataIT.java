@@ -112,6 +112,8 @@ class RecordedDataIT {
                 // By default, a backup without a snapshot is padded with a million entries.
                 words.addAll(List.of("--keep-voters", "--index-floor=0"));
                 Files.writeString(host.resolve("cluster"), cluster);
+            } else {
+                words.add("--voters=" + node);
             }
             if (Files.exists(backups.resolve("backup-set.manifest"))) {
                 words.add(backups.toString());

@@ -73,6 +73,7 @@ class RestoredGroupTest {
                                 "--into=" + root.resolve("new"),
                                 "--cluster=new",
                                 "--node=n1",
+                                "--voters=n1",
                                 "--yes")
                         .redirectErrorStream(true)
                         .redirectOutput(output.toFile())

@@ -131,6 +131,7 @@ class OperationsIT {
                 "--into=" + data,
                 "--cluster=restored",
                 "--node=n1",
+                "--voters=n1",
                 "--yes");
         cluster.start("n1");
         assertHealthy(cluster, List.of("n1"), 0);

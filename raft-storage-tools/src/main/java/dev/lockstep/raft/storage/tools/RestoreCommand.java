@@ -126,7 +126,8 @@ final class RestoreCommand {
                         + "cluster's hosts must stay down.",
                 into, cluster, voters.describe());
         if (voters.isAlone()) {
-            terminal.print("Restore on this node only. To restore on every node, add --voters.");
+            terminal.print(
+                    "Restore on this node only. To restore on every node, list all in --voters.");
         }
         terminal.confirm(yes);
         make(cluster, voters.self(), groups);

@@ -21,13 +21,10 @@ record RestoreVoters(NodeId self, List<NodeId> all) {
     /**
      * Parses the {@code --voters} option.
      *
-     * @param listed names, or peers as {@code name=host:port}; null if the node is the only voter
+     * @param listed names, or peers as {@code name=host:port}
      * @throws IllegalArgumentException if a name is invalid or repeated, or the node is missing
      */
-    static RestoreVoters parse(NodeId self, @Nullable List<String> listed) {
-        if (listed == null) {
-            return new RestoreVoters(self, List.of(self));
-        }
+    static RestoreVoters parse(NodeId self, List<String> listed) {
         TreeSet<NodeId> all = new TreeSet<>();
         for (String each : listed) {
             NodeId voter = NodeId.of(each.split("=", 2)[0].strip());

@@ -298,8 +298,8 @@ final class StorageCommand {
     @Command(
             description = {
                 "Creates a host of a new cluster from backups, or from several hosts' sets.",
-                "Without --voters or --keep-voters it is the only voter. Terms and indexes are raised above those"
-                        + " of the old cluster."
+                "Needs --voters or --keep-voters. Terms and indexes are raised above those of the old"
+                        + " cluster."
             })
     int restore(
             @Parameters(
@@ -348,6 +348,13 @@ final class StorageCommand {
             throws IOException {
         checkFloor("restore", floors.index);
         checkFloor("restore", floors.term);
+        if (voterNames == null && !keepVoters) {
+            throw new ParameterException(
+                    spec().subcommands().get("restore"),
+                    "name the voters of the new cluster with --voters or --keep-voters, and restore on"
+                            + " each of them. To restore on this node alone, pass --voters="
+                            + node);
+        }
         RestorePlacement placement;
         try {
             placement = RestorePlacement.parse(node, voterNames, keepVoters);

@@ -40,7 +40,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("slow")
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "locked files cannot be copied")
 class InterruptedCommandTest {
-    private static final String RESTORE = "restore @backup --into @new --cluster new --node n1";
+    private static final String RESTORE =
+            "restore @backup --into @new --cluster new --node n1 --voters n1";
     private static final String RESCUE = "rescue @old --into @new";
 
     @TempDir static Path template;

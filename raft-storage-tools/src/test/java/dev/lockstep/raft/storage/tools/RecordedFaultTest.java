@@ -183,7 +183,8 @@ class RecordedFaultTest {
                                 "--cluster",
                                 "new",
                                 "--node",
-                                "n1"));
+                                "n1",
+                                "--voters=n1"));
         for (List<Object> command : commands) {
             Result result = Tool.run(Stream.concat(command.stream(), Stream.of("--yes")).toArray());
             assertThat(result.exit()).as(result.toString()).isZero();

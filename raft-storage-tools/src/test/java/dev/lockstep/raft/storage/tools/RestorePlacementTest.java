@@ -91,11 +91,11 @@ class RestorePlacementTest {
         assertThat(both.exit()).isZero();
         assertThat(both.out()).doesNotContain("Warning");
 
-        Result refused = restore("n1", earlier);
+        Result refused = restore("n1", earlier, "--voters=n1");
         assertThat(refused.exit()).isEqualTo(StorageCommand.REFUSED);
         assertThat(refused.err()).contains("group b is not in this set");
         assertThat(root).isEmptyDirectory();
-        assertThat(restore("n1", earlier, "--allow-incomplete").exit()).isZero();
+        assertThat(restore("n1", earlier, "--voters=n1", "--allow-incomplete").exit()).isZero();
     }
 
     @Test

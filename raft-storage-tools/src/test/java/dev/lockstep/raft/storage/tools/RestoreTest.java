@@ -33,7 +33,7 @@ class RestoreTest {
     }
 
     private Result restore(Object... more) {
-        Object[] all = new Object[9 + more.length];
+        Object[] all = new Object[10 + more.length];
         Object[] first = {
             "restore",
             at("backup"),
@@ -43,6 +43,7 @@ class RestoreTest {
             "new",
             "--node",
             "n1",
+            "--voters=n1",
             "--yes"
         };
         System.arraycopy(first, 0, all, 0, first.length);
@@ -206,6 +207,7 @@ class RestoreTest {
             "new",
             "--node",
             "n1",
+            "--voters=n1",
             "--index-floor",
             "1000",
             "--yes"
@@ -268,6 +270,7 @@ class RestoreTest {
                         "old",
                         "--node",
                         "n1",
+                        "--voters=n1",
                         "--yes");
         assertThat(oldName.exit()).isEqualTo(StorageCommand.REFUSED);
         assertThat(oldName.err()).contains("new name");

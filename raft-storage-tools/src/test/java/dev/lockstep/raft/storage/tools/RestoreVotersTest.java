@@ -181,11 +181,20 @@ class RestoreVotersTest {
 
     @Test
     void separateRestoresHalt() throws Exception {
-        NODES.forEach(node -> restore(node, "sum"));
+        NODES.forEach(node -> restore(node, "sum", "--voters", node));
         try (Cluster cluster = new Cluster("new", "sum")) {
             startAll(cluster);
             NODES.forEach(node -> assertHalts(cluster, node, "restore --voters"));
         }
+    }
+
+    @Test
+    void restoreWithoutVotersIsRefused() {
+        Result result = tryRestore("n1", "sum");
+
+        assertThat(result.exit()).isEqualTo(2);
+        assertThat(result.err()).contains("--keep-voters", "--voters=n1");
+        assertThat(root.resolve("n1")).doesNotExist();
     }
 
     @Test

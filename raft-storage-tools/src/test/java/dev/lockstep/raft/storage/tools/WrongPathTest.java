@@ -33,7 +33,8 @@ class WrongPathTest {
                 "--cluster",
                 "b",
                 "--node",
-                "n1");
+                "n1",
+                "--voters=n1");
     }
 
     private void assertRefused(Tool.Result result, String advice) {
