@@ -31,7 +31,6 @@ class FrozenTextTest {
             quoteCharacter = '"',
             textBlock =
                     """
-                    waits for its state to be compared with the voters' | ChangeRefusal
                     is already a member                  | ChangeRefusal
                     the command is held back             | ReplyFields
                     connected with boot                  | HostIdentity

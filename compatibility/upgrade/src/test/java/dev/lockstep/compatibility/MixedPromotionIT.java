@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.lockstep.compatibility.PausingCounter.Behavior;
 import dev.lockstep.raft.model.MembershipChange.Action;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -99,21 +99,17 @@ class MixedPromotionIT {
     }
 
     /**
-     * The sign bit of the request's ID makes the leader refuse. The text of that refusal makes the
-     * requester clear the bit, after almost half of its timeout.
+     * A leader of the release heeds the sign bit of the request's ID, and this version ignores it.
      */
     @ParameterizedTest
     @FieldSource("NODES")
-    void forwardedPromoteWaitsForTheComparisonUntilItIsOverdue(String node) throws Exception {
+    void forwardedPromoteSkipsNoComparison(String node) throws Exception {
         open("overdue", node, Behavior.PAUSES_IN_HASH);
         learner.change(Action.ADD_LEARNER, LEARNER);
         learner.awaitRole(COMPARING);
 
-        long startNanos = System.nanoTime();
-        learner.change(Action.PROMOTE, VOTER);
-        assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
-                .as("the wait for the comparison")
-                .isGreaterThan(Duration.ofMillis(1500));
+        learner.await("REFUSED: .*the deadline passed.*", "change", "PROMOTE", node);
+        learner.awaitRole(COMPARING);
     }
 
     /** The learner's hash, and the leader's verdict on it. */
@@ -149,21 +145,21 @@ class MixedPromotionIT {
         learner.awaitRole(VOTER);
     }
 
-    /** The text of the leader's refusal makes the requester repeat the swap until its timeout. */
-    @ParameterizedTest
-    @FieldSource("NODES")
-    void forwardedSwapKeepsTheOldVoterUntilTheNewOneVotes(String node) throws Exception {
-        open("swap", node, Behavior.PAUSES_IN_APPLY);
+    @Test
+    void swapThatTheReleaseLeftUnfinishedRemovesNoVoter() throws Exception {
+        open("swap", "new", Behavior.PAUSES_IN_APPLY);
         RemoteReplica leaving = leader.on(THIRD);
         leaving.open(Behavior.CORRECT);
         leaving.change(Action.ADD_VOTER, VOTER);
-        learner.await("REFUSED: .*learner " + node + ".*", "swap", node, THIRD);
-        leaving.awaitRole(VOTER);
-
+        learner.await("REFUSED: .*learner new.*", "swap", "new", THIRD);
         learner.ask("resume");
         learner.awaitRole(VOTER);
-        learner.ask("swap", node, THIRD);
-        leaving.awaitRole("absent");
+        leader.ask("close"); // only this version has the priority to lead now
+
+        learner.await("REFUSED: .*setVoters.*", "swap", "new", THIRD);
+
+        leader.open(Behavior.CORRECT);
+        leaving.awaitRole(VOTER);
         assertThat(learner.ask("propose", "")).isEqualTo("2");
     }
 

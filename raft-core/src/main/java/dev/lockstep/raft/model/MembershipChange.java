@@ -9,10 +9,8 @@ import java.util.TreeSet;
  * A change to a group's membership, whose steps take effect together (§4.3). Steps name nodes; the
  * leader determines the replica and incarnation on each.
  *
- * <p>A change that adds voters and removes or demotes running ones is the exception. It first adds
- * the new voters, and takes its other steps once they vote. If the call would time out before that,
- * the change goes ahead only if a majority of the voters remains, and no new voter has halted or
- * differs. Otherwise it fails, the new voters stay, and the same change can be repeated.
+ * <p>A change may not both add a voter and remove or demote a running one, because the new voter
+ * gets its vote only later. Use {@code RaftGroup.setVoters} for that.
  *
  * @param steps one or more steps, each for a different node
  * @param expected the {@link Configuration#index} that must be current for the change to be
@@ -41,8 +39,8 @@ public record MembershipChange(List<Step> steps, long expected) {
         ADD_WITNESS,
         /**
          * Makes a learner that has caught up a voter as part of this change. Waits for the
-         * comparison of its state, but goes ahead without it shortly before the call would time
-         * out. {@link #ADD_VOTER} also takes a learner, and is not limited by that timeout.
+         * comparison of its state, and fails if the call times out first. {@link #ADD_VOTER} also
+         * takes a learner, and is not limited by that timeout.
          */
         PROMOTE,
         /** Makes a voter a learner. */

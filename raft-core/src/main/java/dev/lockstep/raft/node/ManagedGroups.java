@@ -81,7 +81,7 @@ public final class ManagedGroups {
      */
     public CompletableFuture<Configuration> changeMembers(String group, MembershipChange change) {
         Objects.requireNonNull(change, "change");
-        return call(group, operator -> operator.changeMembers(change, false));
+        return call(group, operator -> operator.changeMembers(change));
     }
 
     private <T> CompletableFuture<T> call(

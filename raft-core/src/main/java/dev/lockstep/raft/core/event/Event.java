@@ -147,17 +147,8 @@ public sealed interface Event {
      */
     record Transfer(long id, @Nullable NodeId target) implements Event {}
 
-    /**
-     * A client requests a membership change, which only a leader accepts.
-     *
-     * @param skipsWaits whether the requester is at its deadline, which ends the waits for a
-     *     learner's restore or comparison, and for joining voters
-     */
-    record ChangeMembership(long id, MembershipChange change, boolean skipsWaits) implements Event {
-        public ChangeMembership(long id, MembershipChange change) {
-            this(id, change, false);
-        }
-    }
+    /** A client requests a membership change, which only a leader accepts. */
+    record ChangeMembership(long id, MembershipChange change) implements Event {}
 
     /** The persist that carried this token, and all before it, are durable. */
     record Persisted(PersistToken token) implements Event {}

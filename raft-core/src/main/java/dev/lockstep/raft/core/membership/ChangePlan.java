@@ -136,8 +136,8 @@ final class ChangePlan {
                                         + " add it as a voter instead, and it is promoted once it has"
                                         + " caught up";
                         case COMPARING ->
-                                ChangeRefusal.RESTORING_OR_COMPARING.text
-                                        + "; try again, or add it as a voter, which waits for that";
+                                " has yet to restore its state or to compare it with the voters'; add it as a"
+                                        + " voter instead, and wait for awaitVoter";
                         case DIFFERS -> " " + wait.description();
                     };
         }
@@ -215,7 +215,7 @@ final class ChangePlan {
     private String isMember(ReplicaId member) {
         ReplicaId other = known.apply(member.node());
         return other == null
-                ? member + ChangeRefusal.ALREADY_MEMBER.text
+                ? member + ChangeRefusal.ALREADY_MEMBER
                 : member.node()
                         + " is a member as "
                         + member

@@ -48,18 +48,10 @@ public final class Learners {
         return gate == null ? PromotionWait.CATCHING_UP : gate.reasonToWait();
     }
 
-    /**
-     * Returns the same as {@link #reasonToWait}, for a learner that is to be promoted.
-     *
-     * @param skipsWaits whether the requester cannot wait any longer for a restore or comparison.
-     *     It still waits for a learner that has shown a difference
-     */
-    @Nullable PromotionWait request(ReplicaId learner, boolean skipsWaits) {
+    /** Returns the same as {@link #reasonToWait}, for a learner that is to be promoted. */
+    @Nullable PromotionWait request(ReplicaId learner) {
         tell(learner, PromotionGate::onWanted);
-        PromotionWait reason = reasonToWait(learner);
-        return skipsWaits && reason == PromotionGate.RESTORING_OR_COMPARING && !hasDiffered(learner)
-                ? null
-                : reason;
+        return reasonToWait(learner);
     }
 
     /** Returns whether any process of the learner has differed since it last agreed. */

@@ -218,7 +218,7 @@ final class SetVotersCall {
         List<Step> steps = nodes.stream().map(node -> new Step(action, node)).toList();
         long untilNanos = loop.clock().nanoTime() + replica.options().proposalTimeout().toNanos();
         coordinator.change(
-                new MembershipChange(steps, expected.index()), untilNanos, false, outcome, null);
+                new MembershipChange(steps, expected.index()), untilNanos, outcome, null);
     }
 
     private static List<ReplicaId> presentAndFutureVoters(Membership members) {

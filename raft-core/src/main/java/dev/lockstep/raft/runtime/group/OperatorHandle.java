@@ -200,18 +200,11 @@ public final class OperatorHandle {
 
     /** Changes the membership, forwarding the request to the leader if necessary. */
     public CompletableFuture<Configuration> changeMembers(MembershipChange change) {
-        return changeMembers(change, true);
-    }
-
-    /** Does the same, and says whether a promotion may skip a comparison to meet its deadline. */
-    public CompletableFuture<Configuration> changeMembers(
-            MembershipChange change, boolean promotesAtDeadline) {
         long untilNanos = group.deadlineNanos();
         return submit(
                 quorumCall(),
                 true,
-                (open, waiter) ->
-                        open.admin().change(change, untilNanos, promotesAtDeadline, waiter));
+                (open, waiter) -> open.admin().change(change, untilNanos, waiter));
     }
 
     public CompletableFuture<Configuration> setVoters(List<NodeId> nodes) {

@@ -1,10 +1,13 @@
 package dev.lockstep.raft.runtime.monitor;
 
 import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.NotDone;
 import java.util.Collections;
 import java.util.Set;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /** What the local incarnation knows of its own removal. The core loop writes it. Thread-safe. */
 public final class RemovalStatus {
@@ -31,15 +34,32 @@ public final class RemovalStatus {
 
     /** Lists the local node as a former member only after this incarnation's committed removal. */
     public Set<NodeId> formerMembers(GroupView view, NodeId self) {
-        Configuration current = view.configuration();
         Set<NodeId> nodes = new TreeSet<>(view.formerMembers());
         nodes.remove(self);
-        if ((wasMember || confirmed)
-                && current != null
-                && current.committed()
-                && current.membership().on(self) == null) {
+        if (hasLeft(view.configuration(), self)) {
             nodes.add(self);
         }
         return Collections.unmodifiableSet(nodes);
+    }
+
+    private boolean hasLeft(@Nullable Configuration current, NodeId self) {
+        return (wasMember || confirmed)
+                && current != null
+                && current.committed()
+                && current.membership().on(self) == null;
+    }
+
+    /** Returns the failure of calls that wait for a leader, if the replica was removed, or null. */
+    public @Nullable NotDone refusal(GroupView view, GroupId group, NodeId self) {
+        if (!confirmed && !hasLeft(view.configuration(), self)) {
+            return null;
+        }
+        return new NotDone(
+                NotDone.Reason.CLOSED,
+                "the replica on "
+                        + self
+                        + " was removed from group "
+                        + group
+                        + "; call a member, or add this node again");
     }
 }

@@ -70,8 +70,7 @@ final class GroupJoiner {
     /** After a restart the request fails, because the replica is already a member. */
     private void onOutcome(@Nullable Throwable cause, long retryNanos) {
         if (cause == null
-                || ChangeRefusal.of(String.valueOf(cause.getMessage()))
-                        == ChangeRefusal.ALREADY_MEMBER
+                || String.valueOf(cause.getMessage()).endsWith(ChangeRefusal.ALREADY_MEMBER)
                 || isFinished(group.view(), node)
                 || group.context().refusal() != null) {
             return;

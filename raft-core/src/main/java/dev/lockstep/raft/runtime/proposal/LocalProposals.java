@@ -324,6 +324,13 @@ public final class LocalProposals {
         }
     }
 
+    /** Fails the proposals that are between attempts. */
+    public void failWaiting(NotDone why) {
+        for (ProposalQueue queue : List.of(urgent, waiting, postponed)) {
+            queue.toList().forEach(proposal -> fail(proposal, why));
+        }
+    }
+
     /** Fails all proposals, because the replica has stopped. */
     public void failAll(NotDone ifNotExposed) {
         deliverResults();

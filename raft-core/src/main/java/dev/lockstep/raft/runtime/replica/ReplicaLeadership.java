@@ -146,6 +146,6 @@ final class ReplicaLeadership implements Leadership {
     @Override
     public void changeMembers(
             MembershipChange change, long untilNanos, Waiter<Configuration> waiter) {
-        admin.change(change, untilNanos, false, waiter);
+        admin.change(change, untilNanos, waiter);
     }
 }

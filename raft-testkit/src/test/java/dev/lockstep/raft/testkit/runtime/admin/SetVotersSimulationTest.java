@@ -198,9 +198,6 @@ class SetVotersSimulationTest {
         Configuration made = witness.setVoters(ids(wanted)).join();
 
         assertThat(names(made.membership().voters())).isEqualTo("n1 n3 n4");
-        var swap = MembershipChange.builder().addVoter("n3").remove("n4").build();
-        assertThatThrownBy(witness.changeMembers(swap)::join)
-                .hasMessageContaining("already a member");
     }
 
     @Test

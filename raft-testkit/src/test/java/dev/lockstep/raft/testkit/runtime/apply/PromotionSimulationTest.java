@@ -3,13 +3,11 @@ package dev.lockstep.raft.testkit.runtime.apply;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.lockstep.raft.message.Message;
-import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
-import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.PromotionWait;
 import dev.lockstep.raft.model.RaftOptions;
@@ -34,7 +32,6 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -468,14 +465,13 @@ class PromotionSimulationTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"n1", "n2", "n4"})
-    void promotionSucceedsWithinTheProposalTimeout(String caller) {
+    void promotionFailsInsteadOfSkippingItsComparison(String caller) {
         var promotion = promoteDuringALongHash(caller);
 
-        pass(1_800);
-        assertThat(promotion).isNotDone();
-        pass(PROMPT_MILLIS);
-
-        assertThat(promotion).isCompleted();
+        assertThatThrownBy(promotion::join)
+                .hasCauseInstanceOf(NotDone.class)
+                .hasMessageContaining("awaitVoter");
+        assertThat(votesWithin("n4", 60_000)).isFalse();
     }
 
     @ParameterizedTest
@@ -492,35 +488,6 @@ class PromotionSimulationTest {
 
         assertThat(votesWithin(node, 11_000)).isFalse();
         assertThat(promotion).isCompletedExceptionally();
-    }
-
-    @Test
-    void promotionKeepsItsDeadlineUnderTheNextLeader() {
-        var promotion = promoteDuringALongHash("n2");
-
-        lead("n3");
-        pass(3_000);
-
-        assertThat(promotion).isCompleted();
-    }
-
-    @ParameterizedTest
-    @ValueSource(ints = {200, 2_000, 30_000})
-    void promotionUsesTheTimeoutOfItsCaller(int timeoutMillis) {
-        start(3, 1);
-        hashMillis = 60_000;
-        cluster.options(OPTIONS.with().proposalTimeout(Duration.ofMillis(timeoutMillis)).build());
-        String node = cluster.add();
-        change(MembershipChange.builder().addLearner(node));
-        pass(2_000);
-
-        var promotion =
-                group.on(node).changeMembers(MembershipChange.builder().promote(node).build());
-        pass(timeoutMillis / 2 - 100);
-        assertThat(promotion).isNotDone();
-        pass(timeoutMillis / 2 + 100);
-
-        assertThat(promotion).isCompleted();
     }
 
     @ParameterizedTest
@@ -543,6 +510,7 @@ class PromotionSimulationTest {
         RaftGroup first = hosts.start("n1", new Counter(), settings);
         hosts.start("n2", new Counter(), settings);
         hosts.start("n3", null, settings);
+        hosts.start("n4", new Counter(), settings); // a first start needs every peer
         hosts.await(first.propose(ONE));
         hosts.lead("n1");
         hashMillis = 15_000;
@@ -595,49 +563,8 @@ class PromotionSimulationTest {
         return hosts.on(caller).changeMembers(MembershipChange.builder().promote("n4").build());
     }
 
-    /** Repeats the last refusal in place of a promotion's result, and loses all later replies. */
-    private static final class LateRefusal implements UnaryOperator<Message> {
-        private ProposalReply refusal;
-        boolean repeated;
-
-        @Override
-        public Message apply(Message message) {
-            if (!(message instanceof ProposalReply reply)) {
-                return message;
-            }
-            if (repeated) {
-                return null;
-            }
-            if (reply.outcome() == ProposalReply.Outcome.NOT_LEADER) {
-                refusal = reply;
-            } else {
-                repeated = refusal != null && reply.id() == (refusal.id() & Long.MAX_VALUE);
-            }
-            return repeated ? refusal : reply;
-        }
-    }
-
     @Test
-    void lateRefusalDoesNotReportACommittedPromotionAsNotDone() {
-        SimulatedHosts hosts = new SimulatedHosts();
-        sleeper = hosts.sleeper();
-        LateRefusal network = new LateRefusal();
-        hosts.rewriteMessages(network);
-        SimulatedHosts.NODES.forEach(node -> startHost(hosts, node));
-        hosts.lead("n1");
-        hosts.await(hosts.on("n1").propose(ONE));
-        hashMillis = 35_000;
-        addLearner(hosts);
-
-        var promotion = promote(hosts, "n2");
-
-        assertThatThrownBy(() -> hosts.await(promotion)).hasCauseInstanceOf(OutcomeUnknown.class);
-        assertThat(network.repeated).isTrue();
-        assertThat(hosts.on("n1").members().membership().voters()).hasSize(4);
-    }
-
-    @Test
-    void promotionFromAnEarlierVersionDoesNotWaitBecauseItsDeadlineIsUnknown() {
+    void requesterOfRelease010CannotSkipTheComparison() {
         SimulatedHosts hosts = startMixedVersions();
         hashMillis = 35_000;
         addLearner(hosts);
@@ -645,9 +572,10 @@ class PromotionSimulationTest {
         assertThat(hosts.on("n1").promotionWaits()).containsValue(PromotionWait.COMPARING);
 
         var promotion = promote(hosts, "n2");
-        hosts.pass(100);
+        hosts.pass(11_000);
 
-        assertThat(promotion).isCompleted();
+        assertThat(promotion).isCompletedExceptionally();
+        assertThat(hosts.on("n1").promotionWaits()).containsValue(PromotionWait.COMPARING);
     }
 
     @ParameterizedTest
@@ -722,6 +650,8 @@ class PromotionSimulationTest {
         RaftGroup first = hosts.start("n1", new Counter(), settings);
         hosts.start("n2", new Counter(), settings);
         hosts.start("n3", null, settings);
+        // A first start needs every peer.
+        List.of("n4", "n5").forEach(node -> hosts.start(node, new Counter(), settings));
         hosts.await(first.propose(ONE));
         hosts.lead("n1");
         hosts.pass(1_000);
