@@ -43,7 +43,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Three hosts on the example's store and transport. */
@@ -60,15 +59,7 @@ class PluginsTest {
     private final HeldPorts ports = new HeldPorts();
     private final List<String> peers = new ArrayList<>();
     private final Map<String, RaftHost> hosts = new TreeMap<>();
-    private Extent extent;
     private String cluster = "shop";
-
-    enum Extent {
-        COMPLETE,
-        REQUIRED,
-        /** Hosts then learn of each other's features, but their requests for those are lost. */
-        REQUIRED_AND_ATTRIBUTES
-    }
 
     static final class Sum extends JsonStateMachine<Sum.State, Long, String, Long> {
         record State(long total) {}
@@ -111,14 +102,7 @@ class PluginsTest {
     }
 
     private void start(String node, String disk) throws IOException {
-        Storage storage = SqliteStore.in(root.resolve(disk));
-        Transport transport = new SocketTransport();
-        if (extent != Extent.COMPLETE) {
-            storage = Minimal.of(storage);
-            List<String> attributes = List.of("RequestAttributes", "AttributesReply");
-            transport = Minimal.of(transport, extent == Extent.REQUIRED ? List.of() : attributes);
-        }
-        start(node, storage, transport);
+        start(node, SqliteStore.in(root.resolve(disk)), new SocketTransport());
     }
 
     private void start(String node, Storage storage, Transport transport) throws IOException {
@@ -135,8 +119,7 @@ class PluginsTest {
         host.open("sum", new Sum());
     }
 
-    private void startAll(Extent chosen, String thirdDisk) throws IOException {
-        extent = chosen;
+    private void startAll(String thirdDisk) throws IOException {
         start("n1", "n1");
         start("n2", "n2");
         start("n3", thirdDisk);
@@ -155,10 +138,9 @@ class PluginsTest {
         return on(node).typed(CODECS).read("").join();
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void hostsPassASnapshotAReplacementAndARestart(Extent chosen) throws IOException {
-        startAll(chosen, "n3");
+    @Test
+    void hostsPassASnapshotAReplacementAndARestart() throws IOException {
+        startAll("n3");
         NODES.forEach(node -> add(node, 1));
         hosts.get("n3").close();
         for (String node : List.of("n1", "n2")) {
@@ -172,7 +154,7 @@ class PluginsTest {
         on("n2").awaitVoter(NodeId.of("n3")).join();
         add("n3", 100);
         stopAll();
-        startAll(chosen, "empty");
+        startAll("empty");
 
         assertThat(NODES).map(this::read).containsOnly(113L);
         assertThat(root.resolve("empty/snapshots")).isDirectoryContaining("glob:**.snapshot");
@@ -181,8 +163,8 @@ class PluginsTest {
 
     /** Unlike a replacement, this replica has heard of no term. */
     @Test
-    void newHostIsAddedWithTheRequiredMessages() throws IOException {
-        startAll(Extent.REQUIRED, "n3");
+    void newHostIsAdded() throws IOException {
+        startAll("n3");
         add("n1", 5);
         on("n1").changeMembers(MembershipChange.builder().remove("n3").build()).join();
         stopAll();
@@ -204,7 +186,6 @@ class PluginsTest {
         try (ServerSocket peer = new ServerSocket(0, 1, loopback)) {
             peer.setSoTimeout(FramedSocket.TIMEOUT_MILLIS * (returns ? 1 : 3));
             peers.set(1, "n2=127.0.0.1:" + peer.getLocalPort());
-            extent = Extent.COMPLETE;
             start("n1", "n1");
             int port = PeerAddress.parse(peers.get(0)).port();
             try (Socket dialed = peer.accept();
@@ -233,7 +214,7 @@ class PluginsTest {
 
     @Test
     void backupIsRestoredThroughFileStorage() throws IOException {
-        startAll(Extent.COMPLETE, "n3");
+        startAll("n3");
         add("n1", 7);
         Path file = root.resolve("sum.backup");
         try (Backup backup = on("n1").backup().join()) {
@@ -243,7 +224,13 @@ class PluginsTest {
         cluster = "restored";
         Path files = root.resolve("files");
         String[] restore = {
-            "restore", "" + file, "--into=" + files, "--cluster=restored", "--node=n1", "--yes"
+            "restore",
+            "" + file,
+            "--into=" + files,
+            "--cluster=restored",
+            "--node=n1",
+            "--voters=n1",
+            "--yes"
         };
         assertThat(Main.commandLine().setOut(new PrintWriter(new StringWriter())).execute(restore))
                 .isZero();
@@ -258,11 +245,9 @@ class PluginsTest {
         assertThat(read("n2")).isEqualTo(7);
     }
 
-    /** With the required methods alone, only a host that has kept running can tell. */
-    @ParameterizedTest
-    @EnumSource(names = {"COMPLETE", "REQUIRED"})
-    void hostOnAnOldCopyIsRefused(Extent chosen) throws IOException {
-        startAll(chosen, "n3");
+    @Test
+    void hostOnAnOldCopyIsRefused() throws IOException {
+        startAll("n3");
         hosts.get("n3").close();
         try (Stream<Path> files = Files.walk(root.resolve("n3"))) {
             for (Path file : files.toList()) {
@@ -271,13 +256,9 @@ class PluginsTest {
         }
         start("n3", "n3");
         add("n3", 1);
-        if (chosen == Extent.COMPLETE) {
-            stopAll();
-            start("n1", "n1");
-            start("n2", "n2");
-        } else {
-            hosts.get("n3").close();
-        }
+        stopAll();
+        start("n1", "n1");
+        start("n2", "n2");
 
         start("n3", "old");
 

@@ -12,9 +12,4 @@ class SocketTransportTest extends TransportContract {
     protected Transport transport(ClusterId cluster, NodeId node) {
         return new SocketTransport();
     }
-
-    @Override
-    protected boolean carriesOptionalContent() {
-        return true;
-    }
 }

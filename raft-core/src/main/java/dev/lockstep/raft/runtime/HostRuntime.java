@@ -13,7 +13,6 @@ import dev.lockstep.raft.runtime.capability.CapabilityTable;
 import dev.lockstep.raft.runtime.capability.HostAttributes;
 import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.group.MemoryReport;
-import dev.lockstep.raft.runtime.health.PluginCheck;
 import dev.lockstep.raft.runtime.health.Refusals;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.loop.ApplicationExecutor;
@@ -102,7 +101,6 @@ public final class HostRuntime {
     private final OptionChanger optionChanger;
     private final MemoryBudget memory;
     private final RaftListener listener;
-    private final PluginCheck plugins;
     private final WitnessCheck witnessCheck;
     private final UnlistedHosts unlisted;
     private final Refusals refusals;
@@ -193,7 +191,6 @@ public final class HostRuntime {
         metrics = GuardedMetrics.of(parts.metrics());
         HostIdentity self = store.identity();
         NodeId node = self.node();
-        plugins = new PluginCheck(node);
         refusals = new Refusals(clock);
         witnessCheck = new WitnessCheck(parts.witnesses(), node);
         unlisted =
@@ -259,7 +256,6 @@ public final class HostRuntime {
         watch = new LoopWatch(clock, parts.stallTimeout(), listener);
         inspector = newInspector(logEvents, errors);
         findings = newFindings();
-        Runnable unusedSource = findings.addSource(plugins::findings);
     }
 
     @SuppressWarnings("ReferenceEquality") // the very same object is meant
@@ -384,7 +380,7 @@ public final class HostRuntime {
                         refusals,
                         listener,
                         // A simulated network has no handshake.
-                        workers.canStall() ? plugins::bootCheckSkipped : () -> {});
+                        workers.canStall());
         transport.start(identity(), peers, new GuardedReceiver(receiver, failStop));
         rollback.started(transport::close);
         EventLoop lent = transport.loop();

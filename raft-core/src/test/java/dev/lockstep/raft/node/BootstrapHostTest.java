@@ -67,6 +67,11 @@ class BootstrapHostTest {
         }
 
         @Override
+        public boolean hasExistingData() {
+            return false;
+        }
+
+        @Override
         public void commit(List<Note> notes) {}
 
         @Override

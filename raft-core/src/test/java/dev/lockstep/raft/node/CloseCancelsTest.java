@@ -93,6 +93,11 @@ class CloseCancelsTest {
             }
 
             @Override
+            public boolean hasExistingData() {
+                return false;
+            }
+
+            @Override
             public void commit(List<Note> notes) {
                 committed.addAll(notes);
             }
@@ -148,6 +153,11 @@ class CloseCancelsTest {
             }
 
             @Override
+            public boolean hasExistingData() {
+                return false;
+            }
+
+            @Override
             public void commit(List<Note> notes) {
                 hasCommitted = true;
             }
@@ -187,6 +197,11 @@ class CloseCancelsTest {
             @Override
             public List<Note> open() {
                 return List.of();
+            }
+
+            @Override
+            public boolean hasExistingData() {
+                return false;
             }
 
             @Override

@@ -32,6 +32,11 @@ class DurableSessionResultsTest {
         }
 
         @Override
+        public boolean hasExistingData() {
+            return false;
+        }
+
+        @Override
         public Payload apply(Command command) {
             super.apply(command);
             return Payload.wrap(new byte[RESULT_BYTES]);

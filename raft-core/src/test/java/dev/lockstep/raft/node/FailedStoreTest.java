@@ -73,6 +73,11 @@ class FailedStoreTest {
         }
 
         @Override
+        public boolean hasExistingData() {
+            return false;
+        }
+
+        @Override
         public Payload apply(Command command) {
             beforeApply.run();
             return super.apply(command);

@@ -144,6 +144,11 @@ class HaltedRoleTest {
             }
 
             @Override
+            public boolean hasExistingData() {
+                return false;
+            }
+
+            @Override
             public void commit(List<Note> notes) {}
 
             @Override

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.node;
 
+import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.spi.Envelope;
@@ -9,6 +10,7 @@ import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.Transport;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +52,11 @@ public final class MemoryNetwork {
             @Override
             public void start(HostIdentity identity, Peers peers, Receiver receiver) {
                 self = identity.node();
+                // Hosts in one process share no old copies, so each only shows that it checks
+                // boots.
+                CompletableFuture<Fault> checked = new CompletableFuture<>();
+                receiver.peerBoots().meet(identity, checked::complete);
+                checked.join();
                 hosts.forEach(
                         (node, other) -> {
                             receiver.connected(node);

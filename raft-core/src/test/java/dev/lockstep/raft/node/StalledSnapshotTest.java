@@ -69,6 +69,11 @@ class StalledSnapshotTest {
         }
 
         @Override
+        public boolean hasExistingData() {
+            return false;
+        }
+
+        @Override
         public void commit(List<Note> notes) {}
 
         @Override

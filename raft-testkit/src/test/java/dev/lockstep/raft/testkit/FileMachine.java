@@ -94,6 +94,11 @@ final class FileMachine implements DurableStateMachine, AutoCloseable {
         return List.copyOf(notes.values());
     }
 
+    @Override
+    public boolean hasExistingData() {
+        return false;
+    }
+
     /** Returns null, without moving the position, if there is no complete record. */
     private ByteBuffer read() throws IOException {
         long at = file.position();

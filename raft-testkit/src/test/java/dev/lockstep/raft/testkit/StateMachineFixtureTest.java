@@ -117,6 +117,11 @@ class StateMachineFixtureTest {
             }
 
             @Override
+            public boolean hasExistingData() {
+                return false;
+            }
+
+            @Override
             public void commit(List<Note> notes) {
                 calls.add("commit " + name);
             }

@@ -71,6 +71,11 @@ class Journal implements StateMachine {
         }
 
         @Override
+        public boolean hasExistingData() {
+            return false;
+        }
+
+        @Override
         public void commit(List<Note> changed) throws IOException {
             changed.forEach(note -> notes.compute(note.key(), (key, old) -> note.value()));
             List<String> lines = new ArrayList<>(List.of(text));

@@ -39,7 +39,7 @@ class SnapshotRateLimitTest {
                 new KvNode.Config(
                         new ClusterId("pace"),
                         node,
-                        peers,
+                        peers.subList(0, Math.max(2, number + 1)), // a first start needs every peer
                         List.of(peers.get(0).node(), peers.get(1).node()),
                         FileStorage.in(directory.resolve(node.value()))
                                 .withSnapshotBytesPerSecond(snapshotBytesPerSecond),

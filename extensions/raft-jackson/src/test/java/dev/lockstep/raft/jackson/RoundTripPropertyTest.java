@@ -18,6 +18,7 @@ import java.time.OffsetDateTime;
 import java.time.YearMonth;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -121,7 +122,7 @@ class RoundTripPropertyTest {
                                 times(random),
                                 letter(random),
                                 Map.of(text(random), decimal(random)),
-                                Set.of(integer(random))));
+                                new HashSet<>(Set.of(integer(random)))));
             } catch (IOException | RuntimeException | AssertionError e) {
                 throw new AssertionError("seed " + seed, e);
             }

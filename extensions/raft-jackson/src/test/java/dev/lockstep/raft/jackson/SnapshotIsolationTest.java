@@ -99,7 +99,7 @@ class SnapshotIsolationTest {
                     v -> new InDeque(with(new ArrayDeque<>(), v)),
                     v -> new InSet(with(new HashSet<>(), v)),
                     v -> new InSet(with(new LinkedHashSet<>(), v)),
-                    v -> new InSet(Set.of(v)),
+                    v -> new InSet(Collections.singleton(v)),
                     v -> new InSortedSet(with(new TreeSet<>(), new Ranked(1, v))),
                     v -> new InMap(with(new HashMap<>(), "k", v)),
                     v -> new InMap(with(new LinkedHashMap<>(), "k", v)),
@@ -203,7 +203,7 @@ class SnapshotIsolationTest {
     /** A restore creates the same kinds of collection as the copy of the initial state. */
     @Test
     void snapshotSeesNoLaterChangeOfTheMachinesOwnCollections() throws IOException {
-        Value set = new InSet(Set.of(new Name("a")));
+        Value set = new InSet(new HashSet<>(Set.of(new Name("a"))));
         Machine machine = new Machine(new InMap(Map.of("k", set)));
         Map<String, Value> map = ((InMap) machine.state()).values();
         changes.add(((InSet) map.get("k")).values()::clear);

@@ -77,7 +77,8 @@ class StatePartsTest {
     }
 
     private static Members members(long id, long visits, Tier tier, Activity... events) {
-        Member member = new Member(List.of(events), Optional.of(tier), visits, Set.of("new"));
+        Member member =
+                new Member(List.of(events), Optional.of(tier), visits, Set.of("new", "paid"));
         return new Members(Optional.of("ann"), 9, Map.of(id, member));
     }
 

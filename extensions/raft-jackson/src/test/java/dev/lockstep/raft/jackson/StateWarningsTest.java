@@ -82,7 +82,7 @@ class StateWarningsTest {
         free.put("empty", Set.of());
         free.put("also empty", Set.of());
         free.put("none", Collections.emptySet());
-        free.put("single", Set.of("a"));
+        free.put("single", Collections.singleton("a"));
         free.put("linked", new LinkedHashSet<>(List.of("q", "b")));
         free.put("view", Collections.unmodifiableSet(new TreeSet<>(List.of("q", "b"))));
         assertThat(warnings(new State(free))).isEmpty();

@@ -258,6 +258,11 @@ class FindingsTest {
         }
 
         @Override
+        public boolean hasExistingData() {
+            return false;
+        }
+
+        @Override
         public void commit(List<Note> notes) {}
 
         @Override

@@ -53,6 +53,11 @@ class StoreDirectoriesTest {
         }
 
         @Override
+        public boolean hasExistingData() {
+            return false;
+        }
+
+        @Override
         public void commit(List<Note> notes) throws IOException {
             for (Note note : notes) {
                 Files.write(file, note.value().toByteArray());

@@ -44,8 +44,8 @@ final class FounderStores {
                         + filled.stream().map(ReplicaId::node).toList()
                         + " may hold different data: their state hashes differ or are missing."
                         + " The group was not created, and no store was changed. Keep the data"
-                        + " on one node, give the others empty stores, implement"
-                        + " DurableStateMachine.hasExistingData, and restart all of them.");
+                        + " on one node, give the others empty stores, let"
+                        + " DurableStateMachine.hasExistingData report it, and restart all of them.");
     }
 
     /** Returns the record's membership, in which only the adopted store's replica can lead. */

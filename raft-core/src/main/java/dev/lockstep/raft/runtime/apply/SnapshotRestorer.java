@@ -137,6 +137,8 @@ final class SnapshotRestorer {
         if (durable != null && e instanceof StoreFullException full) {
             refusal = full;
             return null;
+        } else if (durable != null) {
+            durable.failed(e);
         }
         return new Fault(
                 Fault.Code.STATE_MACHINE_FAILED,

@@ -76,6 +76,7 @@ public final class GroupOpener {
      *
      * @param listed the configured peers
      * @param isReset whether the state machine has served a replica that was just deleted
+     * @param restart opens the replica again with such a request, without deleting anything
      */
     record Request(
             GroupId group,
@@ -86,7 +87,22 @@ public final class GroupOpener {
             GroupHandle handle,
             GroupTasks snapshotLoop,
             long seed,
-            boolean isReset) {
+            boolean isReset,
+            Consumer<Request> restart) {
+        Request again(long nextSeed) {
+            return new Request(
+                    group,
+                    founders,
+                    source,
+                    listed,
+                    machine,
+                    handle,
+                    snapshotLoop,
+                    nextSeed,
+                    false,
+                    restart);
+        }
+
         /** Returns whether only a snapshot can replace the old state. A durable one is cleared. */
         boolean requiresSnapshot() {
             return isReset && !asWitness() && !(machine instanceof DurableStateMachine);
@@ -296,6 +312,12 @@ public final class GroupOpener {
             DurableMachineState state =
                     new DurableStateOpener(request.group(), found, machine).open(store.snapshots());
             request.handle().context().view().storeFull(null, false);
+            state.onFailure(
+                    cause -> {
+                        if (ReplicaRestart.isShortage(cause)) {
+                            request.restart().accept(request);
+                        }
+                    });
             if (request.isReset()) {
                 state.markObsolete();
             }
@@ -314,7 +336,11 @@ public final class GroupOpener {
             }
         } catch (Throwable e) {
             JvmErrors.rethrowOutOfMemory(e);
-            notOpened(request.handle(), OpeningFaults.stateNotOpened(request.group(), e), e);
+            if (ReplicaRestart.isShortage(e)) {
+                retryLater(request, () -> openState(found, stored, machine, request));
+            } else {
+                notOpened(request.handle(), OpeningFaults.stateNotOpened(request.group(), e), e);
+            }
         }
     }
 
@@ -325,6 +351,11 @@ public final class GroupOpener {
             context.view().storeFull(full, true);
             context.log().error(LOG, "{}", full);
         }
+        retryLater(request, retry);
+    }
+
+    private static void retryLater(Request request, Runnable retry) {
+        GroupContext context = request.handle().context();
         context.coreLoop()
                 .threadSafeTimer
                 .accept(

@@ -90,6 +90,11 @@ class DurableApplierTest {
         }
 
         @Override
+        public boolean hasExistingData() {
+            return false;
+        }
+
+        @Override
         public void sync() {}
 
         @Override

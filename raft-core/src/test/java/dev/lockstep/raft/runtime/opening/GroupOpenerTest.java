@@ -228,7 +228,8 @@ class GroupOpenerTest {
                         handle,
                         new GroupTasks(loop::execute),
                         1,
-                        false));
+                        false,
+                        request -> {}));
         loop.runAll();
     }
 

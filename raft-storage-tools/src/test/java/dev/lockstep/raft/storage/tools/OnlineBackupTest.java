@@ -68,6 +68,11 @@ class OnlineBackupTest {
         }
 
         @Override
+        public boolean hasExistingData() {
+            return false;
+        }
+
+        @Override
         public void commit(List<Note> changed) {
             changed.forEach(note -> notes.put(note.key(), note));
         }
@@ -127,6 +132,7 @@ class OnlineBackupTest {
                         "new",
                         "--node",
                         "n1",
+                        "--voters=n1",
                         "--yes");
         assertThat(result.exit()).as(result.err()).isZero();
     }

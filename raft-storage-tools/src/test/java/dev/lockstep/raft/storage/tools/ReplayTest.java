@@ -98,6 +98,11 @@ class ReplayTest {
         }
 
         @Override
+        public boolean hasExistingData() {
+            return false;
+        }
+
+        @Override
         public void commit(List<Note> changed) {
             notes.addAll(changed);
         }

@@ -7,15 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.lockstep.raft.message.CheckCommands;
 import dev.lockstep.raft.message.Message;
-import dev.lockstep.raft.message.RequestAttributes;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.spi.Clock;
-import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.Lane;
@@ -76,14 +73,6 @@ public abstract class TransportContract {
         return Duration.ofSeconds(30);
     }
 
-    /**
-     * Returns whether the transport carries the optional messages and components, which are then
-     * tested too. The default is {@code false}.
-     */
-    protected boolean carriesOptionalContent() {
-        return false;
-    }
-
     @BeforeEach
     final void reserveAddresses() throws IOException {
         hosts = new Endpoints(this);
@@ -128,45 +117,13 @@ public abstract class TransportContract {
     @Test
     void everyMessageTypeArrivesUnchanged() throws Exception {
         Endpoint sender = connectedSender();
-        for (Message message : SampleMessages.required()) {
+        for (Message message : SampleMessages.all()) {
             hosts().deliver(
                             sender,
                             N2,
                             message,
                             "a transport must carry every message type, including " + message);
         }
-    }
-
-    @Test
-    void optionalContentArrivesUnchanged() throws Exception {
-        Assumptions.assumeTrue(carriesOptionalContent(), "carriesOptionalContent is false");
-        Endpoint sender = connectedSender();
-        for (Message message : SampleMessages.optional()) {
-            hosts().deliver(sender, N2, message, "the transport must carry " + message);
-        }
-    }
-
-    @Test
-    void optionalMessagesArriveWholeOrNotAtAll() throws Exception {
-        Endpoint sender = connectedSender();
-        SampleMessages.droppable().forEach(message -> sender.send(N2, message));
-        hosts().drain(sender, N2, "an unknown message must not block later ones");
-    }
-
-    /** Attributes tell a host to wait for another release's verdict on its commands. */
-    @Test
-    void transportThatCarriesAttributesCarriesTrialDecoding() throws Exception {
-        Endpoint sender = connectedSender();
-        Envelope request = sender.send(N2, new RequestAttributes(1, 0));
-        hosts().drain(sender, N2, DELIVERS);
-        Assumptions.assumeTrue(
-                request != null && hosts().checker.isDelivered(request),
-                "attributes are dropped, so witnesses and shards cannot work");
-        hosts().deliver(
-                        sender,
-                        N2,
-                        new CheckCommands(1, List.of(Samples.payload(9))),
-                        "a transport that carries attributes must carry CheckCommands");
     }
 
     @Test

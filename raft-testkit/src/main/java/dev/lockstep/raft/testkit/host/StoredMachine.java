@@ -49,6 +49,11 @@ public class StoredMachine extends ForwardingMachine implements DurableStateMach
     }
 
     @Override
+    public boolean hasExistingData() {
+        return false;
+    }
+
+    @Override
     protected StateMachine delegate() {
         return machine;
     }

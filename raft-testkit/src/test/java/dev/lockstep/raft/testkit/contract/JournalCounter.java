@@ -82,6 +82,11 @@ final class JournalCounter implements CheckpointStateMachine, AutoCloseable {
         return mistake == Mistake.NO_NOTES ? List.of() : List.copyOf(notes.values());
     }
 
+    @Override
+    public boolean hasExistingData() {
+        return false;
+    }
+
     /** Returns the fields of the last line that is complete. */
     private static String[] lastLine(Path file) throws IOException {
         List<String> lines = Files.exists(file) ? Files.readAllLines(file) : List.of();

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.Fault;
-import dev.lockstep.raft.model.HostFinding;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.node.RaftGroup;
@@ -169,7 +168,7 @@ class LaxPluginsTest {
     }
 
     @Test
-    void onlyATransportWithoutTheBootCheckIsAFinding() throws IOException {
+    void onlyATransportWithoutTheBootCheckIsRefused() throws IOException {
         reserve("n1", "n2");
         Intercept hidesCheck =
                 (name, args, proceed) -> name.equals("peerBoots") ? PeerBoots.NONE : proceed.call();
@@ -187,18 +186,13 @@ class LaxPluginsTest {
 
         try (RaftHost lax = start("n1", UNCHANGED, transport);
                 RaftHost strict = start("n2", UNCHANGED, UNCHANGED)) {
-            Stream.of(lax, strict)
-                    .map(host -> host.open("g", new Counter()))
-                    .toList()
-                    .forEach(group -> group.awaitReady().join());
+            List<RaftGroup> groups =
+                    Stream.of(lax, strict).map(host -> host.open("g", new Counter())).toList();
 
-            assertThat(lax.findings())
-                    .filteredOn(LaxPluginsTest::isOfPlugin)
-                    .singleElement()
-                    .extracting(HostFinding::remedy)
-                    .asString()
-                    .contains("Transport.Receiver.peerBoots");
-            assertThat(strict.findings()).noneMatch(LaxPluginsTest::isOfPlugin);
+            await().atMost(Duration.ofMinutes(1))
+                    .until(() -> lax.findings().toString().contains("Receiver.peerBoots"));
+            assertThat(groups).allMatch(group -> group.history().isEmpty());
+            assertThat(strict.findings().toString()).doesNotContain("Receiver.peerBoots");
         }
     }
 
@@ -219,9 +213,5 @@ class LaxPluginsTest {
         }
 
         assertThat(callers).hasSize(1);
-    }
-
-    private static boolean isOfPlugin(HostFinding finding) {
-        return finding.isAlarm() && finding.remedy().contains("Custom storage and transport");
     }
 }

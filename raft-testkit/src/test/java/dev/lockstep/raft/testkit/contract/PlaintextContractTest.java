@@ -32,11 +32,6 @@ class PlaintextContractTest extends TransportContract {
     }
 
     @Override
-    protected boolean carriesOptionalContent() {
-        return true;
-    }
-
-    @Override
     protected Transport transport(ClusterId cluster, NodeId node) {
         return NettyTransport.plaintext();
     }

@@ -2,12 +2,9 @@ package dev.lockstep.raft.testkit.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.raft.message.CompressedChunk;
-import dev.lockstep.raft.message.FetchSnapshot;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.Payload;
 import java.lang.reflect.RecordComponent;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -20,9 +17,7 @@ import org.junit.jupiter.api.Test;
 class SampleMessagesTest {
     @Test
     void everyMessageTypeHasASample() {
-        List<Message> all = new ArrayList<>(SampleMessages.required());
-        all.addAll(SampleMessages.optional());
-        assertThat(all)
+        assertThat(SampleMessages.all())
                 .<Class<?>>extracting(Message::getClass)
                 .containsOnly(Message.class.getPermittedSubclasses());
     }
@@ -31,8 +26,7 @@ class SampleMessagesTest {
     @Test
     void everyFieldHasASample() throws ReflectiveOperationException {
         Map<String, Set<Object>> values = new TreeMap<>();
-        collect(SampleMessages.required(), values);
-        collect(SampleMessages.optional(), values);
+        collect(SampleMessages.all(), values);
 
         assertThat(values).containsKeys("StateHash.parts", "Membership.joining");
         values.values().removeIf(SampleMessagesTest::showsALoss);
@@ -67,15 +61,5 @@ class SampleMessagesTest {
                         || only instanceof Boolean
                         || only instanceof Enum
                         || blank.contains(only));
-    }
-
-    @Test
-    void transportsNeedNotCarrySnapshotCompression() {
-        assertThat(SampleMessages.required())
-                .noneMatch(message -> message instanceof CompressedChunk)
-                .noneMatch(
-                        message ->
-                                message instanceof FetchSnapshot request
-                                        && request.acceptsCompressed());
     }
 }

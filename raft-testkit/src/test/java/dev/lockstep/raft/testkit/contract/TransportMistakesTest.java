@@ -70,7 +70,7 @@ class TransportMistakesTest {
                                                         ? with(message, "transfer", false)
                                                         : message)),
                 of(
-                        "optionalMessagesArriveWholeOrNotAtAll",
+                        "everyMessageTypeArrivesUnchanged",
                         "must arrive unchanged",
                         "send",
                         call ->
@@ -81,7 +81,7 @@ class TransportMistakesTest {
                                                         ? with(message, "millis", 2L)
                                                         : message)),
                 of(
-                        "optionalContentArrivesUnchanged",
+                        "everyMessageTypeArrivesUnchanged",
                         "must arrive unchanged",
                         "send",
                         call ->

@@ -153,6 +153,11 @@ class LedgerBugsTest {
         }
 
         @Override
+        public boolean hasExistingData() {
+            return false;
+        }
+
+        @Override
         public Payload apply(Command command) {
             assertThat(open).isTrue();
             uncommitted = true;

@@ -64,6 +64,11 @@ public class SlotStore implements DurableStateMachine {
     }
 
     @Override
+    public boolean hasExistingData() {
+        return false;
+    }
+
+    @Override
     public Payload apply(Command command) {
         long seed = command.payload().asLong();
         byte[] contents = new byte[fileBytes];

@@ -70,6 +70,11 @@ class CheckpointUpgradeTest {
         }
 
         @Override
+        public boolean hasExistingData() {
+            return false;
+        }
+
+        @Override
         public void commit(List<Note> notes) {}
 
         @Override

@@ -12,6 +12,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.spi.PeerBoots;
 import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.Transport;
 import dev.lockstep.raft.testkit.engine.MachineClock;
@@ -212,6 +213,11 @@ class SimulatedNetworkTest {
                 rounds.add(heartbeat.round());
             }
             groups.add(envelope.group());
+        }
+
+        @Override
+        public PeerBoots peerBoots() {
+            return PeerBoots.NONE;
         }
 
         @Override

@@ -101,6 +101,11 @@ class StateHashVersionTest {
         }
 
         @Override
+        public boolean hasExistingData() {
+            return false;
+        }
+
+        @Override
         public void commit(List<Note> notes) {
             notes.forEach(note -> store.notes.put(note.key(), note));
             store.count = count;

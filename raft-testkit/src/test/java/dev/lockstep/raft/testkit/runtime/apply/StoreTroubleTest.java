@@ -77,6 +77,11 @@ class StoreTroubleTest {
         }
 
         @Override
+        public boolean hasExistingData() {
+            return false;
+        }
+
+        @Override
         public Payload apply(Command command) {
             return Payload.of(++count);
         }

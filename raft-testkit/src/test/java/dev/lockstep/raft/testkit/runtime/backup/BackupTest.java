@@ -66,6 +66,11 @@ class BackupTest {
         }
 
         @Override
+        public boolean hasExistingData() {
+            return false;
+        }
+
+        @Override
         public void commit(List<Note> notes) {}
 
         @Override

@@ -72,6 +72,11 @@ class ReplicaResetTest {
         }
 
         @Override
+        public boolean hasExistingData() {
+            return false;
+        }
+
+        @Override
         public void commit(List<Note> notes) {
             notes.forEach(note -> stored.put(note.key(), note));
         }

@@ -71,6 +71,11 @@ class DurableCopyTest {
         }
 
         @Override
+        public boolean hasExistingData() {
+            return false;
+        }
+
+        @Override
         public Payload apply(Command command) {
             return Payload.of(++count);
         }

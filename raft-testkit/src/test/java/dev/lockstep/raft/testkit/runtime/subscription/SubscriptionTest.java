@@ -86,6 +86,11 @@ class SubscriptionTest {
         }
 
         @Override
+        public boolean hasExistingData() {
+            return false;
+        }
+
+        @Override
         public void commit(List<Note> changed) throws IOException {
             if (broken) {
                 throw new IOException("broken store");

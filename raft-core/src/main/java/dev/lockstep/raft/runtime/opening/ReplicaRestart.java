@@ -1,0 +1,74 @@
+package dev.lockstep.raft.runtime.opening;
+
+import dev.lockstep.raft.runtime.apply.StoreCondition;
+import dev.lockstep.raft.runtime.group.GroupHandle;
+import dev.lockstep.raft.runtime.group.GroupLifecycle;
+import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.loop.Throwables;
+import dev.lockstep.raft.runtime.turn.GroupContext;
+import java.io.IOException;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+
+/**
+ * Reopens a replica whose durable store has failed for lack of file descriptors. Such a store may
+ * have lost its unsynced commits, so it is opened again and the log replaces them, as after a
+ * crash. Requests wait meanwhile.
+ */
+final class ReplicaRestart {
+    private static final Logger LOG = Loggers.of(ReplicaRestart.class);
+    private static final int MAX_CAUSES = 16;
+
+    private ReplicaRestart() {}
+
+    /** Returns whether an I/O error in the chain of causes reports that no descriptor is free. */
+    static boolean isShortage(Throwable thrown) {
+        return Stream.iterate(thrown, Objects::nonNull, Throwable::getCause)
+                .limit(MAX_CAUSES)
+                .filter(IOException.class::isInstance)
+                .anyMatch(cause -> Throwables.text(cause).contains("Too many open files"));
+    }
+
+    /**
+     * Closes the replica before its failure can halt it, and opens the next one. Thread-safe.
+     *
+     * @param onFinished runs once the replica is closed and idle, or is left alone
+     */
+    static void start(
+            GroupHandle handle,
+            LoopPlacement.Assignment loops,
+            Runnable reopen,
+            Runnable onFinished) {
+        GroupContext context = handle.context();
+        GroupLifecycle lifecycle = handle.lifecycle();
+        Runnable open =
+                () -> {
+                    onFinished.run();
+                    if (!lifecycle.isStopped()) {
+                        lifecycle.forgetReplica();
+                        reopen.run();
+                    }
+                };
+        Runnable close =
+                () -> {
+                    if (context.isClosing() || lifecycle.openReplica() == null) {
+                        onFinished.run();
+                        return;
+                    }
+                    context.log()
+                            .warn(
+                                    LOG,
+                                    "The store of group {} lacked a file descriptor, and is opened"
+                                            + " again once one is free. Raise the limit of open files",
+                                    context.group());
+                    lifecycle.closeForReset();
+                    handle.catchUp().clear();
+                    context.coreLoop()
+                            .after(
+                                    StoreCondition.RETRY_NANOS,
+                                    () -> loops.whenIdle(() -> context.turn().post(open)));
+                };
+        context.turn().post(close);
+    }
+}
