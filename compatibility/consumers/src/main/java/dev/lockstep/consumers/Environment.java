@@ -36,7 +36,7 @@ final class Environment {
             case "gradle-boot-4" -> {
                 verify("spring-boot-4");
                 oneLine("netty-", "4.2");
-                oneLine("micrometer-", "1.17");
+                oneLine("micrometer-", "1.18");
             }
             case "old-gson" -> {
                 loadedFrom("com.google.gson.Gson", "gson-2.8.9");
