@@ -73,8 +73,7 @@ spec:
   podManagementPolicy: Parallel # bootstrap needs all pods, and readiness needs a quorum
   updateStrategy:
     type: RollingUpdate
-    rollingUpdate: # without a partition, a deleted pod can return with the old template
-      partition: 0
+    rollingUpdate: {partition: 0} # without it, a deleted pod can return with the old template
   minReadySeconds: 10
   selector:
     matchLabels:

@@ -72,7 +72,12 @@ matchLabels:
 {{- join "," $keys }}
 {{- end }}
 
-{{/* The next three are empty if the feature is off. With --reuse-values, a newer value may lack its defaults. */}}
+{{/* With --reuse-values, a newer value may lack its defaults. */}}
+{{- define "lockstep.maxWaitSeconds" -}}
+{{ (.Values.rollingUpdate).maxWaitSeconds | default 900 | int }}
+{{- end }}
+
+{{/* The next three are empty if the feature is off. */}}
 {{- define "lockstep.shardsPort" -}}
 {{ with .Values.shards }}{{ if .enabled }}{{ default 7200 .port }}{{ end }}{{ end }}
 {{- end }}

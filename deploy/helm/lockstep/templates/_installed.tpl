@@ -49,7 +49,7 @@
 
 {{/*
 The pods of full nodes that would stop without waiting, separated by spaces. While there are any, the witness keeps
-its pod, or it would stop together with one of them.
+its template, or it would stop together with one of them.
 */}}
 {{- define "lockstep.podsWithoutHook" -}}
 {{- $pods := list }}

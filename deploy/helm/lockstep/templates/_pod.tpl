@@ -1,7 +1,7 @@
 {{/* The spec of a node's pod. Takes the context that statefulsets.yaml builds. */}}
 {{- define "lockstep.pod" -}}
 {{- $v := .Values -}}
-{{- $grace := add $v.terminationGracePeriodSeconds $v.rollingUpdate.maxWaitSeconds -}}
+{{- $grace := add $v.terminationGracePeriodSeconds (include "lockstep.maxWaitSeconds" .) -}}
 terminationGracePeriodSeconds: {{ ternary 10 $grace $v.restore.enabled }}
 automountServiceAccountToken: {{ not (empty .own.serviceAccountName) }}
 enableServiceLinks: false
@@ -93,7 +93,7 @@ ports:
   - {name: admin, containerPort: {{ .Values.admin.port }}}
 lifecycle:
   preStop: # the node serves and votes until the quorum can spare it
-    httpGet: {path: "/pre-stop?timeoutSeconds={{ int .Values.rollingUpdate.maxWaitSeconds }}", port: admin}
+    httpGet: {path: "/pre-stop?timeoutSeconds={{ include "lockstep.maxWaitSeconds" . }}", port: admin}
 startupProbe: # the port opens after log recovery; allow ten minutes
   httpGet: {path: /live, port: admin}
   periodSeconds: 2

@@ -35,13 +35,16 @@ spec:
   {{- if not $v.restore.enabled }}
   updateStrategy:
     type: RollingUpdate
-    rollingUpdate: # without a partition, a deleted pod can return with the old template
-      partition: {{ if and $witness (include "lockstep.podsWithoutHook" $) }}1{{ else }}0{{ end }}
+    rollingUpdate: {partition: 0} # without it, a deleted pod can return with the old template
   minReadySeconds: {{ $v.minReadySeconds }}
   {{- end }}
   selector:
     matchLabels:
       app.kubernetes.io/name: {{ $label }}
+  {{- $installed := lookup "apps/v1" "StatefulSet" $.Release.Namespace $name }}
+  {{- if and $witness $installed (not $v.restore.enabled) (include "lockstep.podsWithoutHook" $) }}
+  template: {{- toYaml $installed.spec.template | nindent 4 }}
+  {{- else }}
   template:
     metadata:
       labels:
@@ -51,6 +54,7 @@ spec:
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
     spec: {{- include "lockstep.pod" $set | nindent 6 }}
+  {{- end }}
   volumeClaimTemplates:
     {{- range $claim := list "data" "backups" }}{{ with get $claims $claim }}
     - metadata:
