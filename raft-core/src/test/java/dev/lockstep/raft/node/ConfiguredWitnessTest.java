@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -71,6 +72,30 @@ class ConfiguredWitnessTest {
         assertThat(later.propose(Payload.of(1)).join().asLong()).isEqualTo(6);
         hosts.remove("n2").close();
         assertThat(later.read(Payload.EMPTY).join().asLong()).isEqualTo(6);
+    }
+
+    /** The absent host may hold the first group, if the founders have lost their directories. */
+    @ParameterizedTest
+    @CsvSource({"w", "arbiter"})
+    @Tag("slow")
+    void onlyFoundersWithoutDataWaitForAnAbsentPeer(String name) throws IOException {
+        witness = name;
+        String[] peers = {"n1=m:1", "n2=m:2", name + "=m:3", "n4=m:4"};
+        for (String node : List.of("n1", "n2", name)) {
+            hosts.put(node, builder(node).peers(peers).founders("n1", "n2", name).start());
+        }
+        List<RaftGroup> first =
+                Stream.of("n1", "n2")
+                        .map(node -> hosts.get(node).open("first", new SumMachine()))
+                        .toList();
+        await().during(Duration.ofSeconds(2)).until(() -> first.getFirst().history().isEmpty());
+
+        try (var _ = builder("n4").peers(peers).founders("n1", "n2", name).start()) {
+            first.forEach(group -> group.awaitReady().join());
+        }
+        first.forEach(RaftGroup::close);
+
+        assertThat(openOnBoth("later").propose(Payload.of(5)).join().asLong()).isEqualTo(5);
     }
 
     @Test

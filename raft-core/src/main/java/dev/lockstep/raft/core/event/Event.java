@@ -67,6 +67,9 @@ public sealed interface Event {
      */
     record ClusterVoters(List<NodeId> voters) implements Event {}
 
+    /** This host has had another bootstrapped group, so it has not lost its directory. */
+    record HostHasData() implements Event {}
+
     /**
      * The group has had no leader for another election timeout, although the host serves others.
      *

@@ -132,6 +132,8 @@ public abstract sealed class RoleState
     /** Called with the voters of the host's other groups. */
     public void onClusterVoters(List<NodeId> voters) {}
 
+    public void onHostHasData() {}
+
     /** Returns whether the group is known to be new, and waits for other hosts to open it. */
     public boolean isPending() {
         return false;

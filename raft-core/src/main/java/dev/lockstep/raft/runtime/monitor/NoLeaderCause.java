@@ -87,7 +87,7 @@ public final class NoLeaderCause {
                 ? "bootstrap is waiting for the local disk"
                 : "bootstrap is waiting for "
                         + awaited
-                        + ". Check that each is running, is reachable and has opened the group";
+                        + ". Check that each is running, is reachable and has opened the group. If so, its log says what it waits for";
     }
 
     public static String append(String message, @Nullable String cause) {

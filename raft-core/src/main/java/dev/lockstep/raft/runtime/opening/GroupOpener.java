@@ -337,6 +337,7 @@ public final class GroupOpener {
         } catch (Throwable e) {
             JvmErrors.rethrowOutOfMemory(e);
             if (ReplicaRestart.isShortage(e)) {
+                ReplicaRestart.reportWait(request.handle().context(), e);
                 retryLater(request, () -> openState(found, stored, machine, request));
             } else {
                 notOpened(request.handle(), OpeningFaults.stateNotOpened(request.group(), e), e);

@@ -53,6 +53,9 @@ public final class NewGroups {
     private final Map<GroupHandle, Waiting> waiting = new LinkedHashMap<>();
     private boolean polling;
 
+    /** Whether a group has been seen bootstrapped on this host. */
+    private boolean hasData;
+
     private static final class Waiting {
         final long openedNanos;
 
@@ -66,6 +69,7 @@ public final class NewGroups {
         long queriedNanos;
 
         volatile @Nullable List<NodeId> told;
+        volatile boolean knowsOfData;
 
         Waiting(long nowNanos, boolean needsVoters) {
             this.needsVoters = needsVoters;
@@ -98,7 +102,9 @@ public final class NewGroups {
         if (!polling
                 && (awaitsVoters
                         || group.view().isBeingCreated()
-                        || references.size() > (isReference ? 1 : 0))) {
+                        || references.size() > (isReference ? 1 : 0)
+                        || waiting.size() > 1
+                        || hasData)) {
             polling = true;
             loop.post(this::poll);
         }
@@ -112,6 +118,7 @@ public final class NewGroups {
     }
 
     synchronized void closed(GroupHandle group) {
+        hasData |= group.view().history() != null;
         references.remove(group);
         waiting.remove(group);
         stored.remove(group.group()); // it may be removed, and opened again without its data
@@ -154,6 +161,7 @@ public final class NewGroups {
                     .post(() -> step(group, new Event.FindUnopened(voters, connected)));
         }
         if (view.history() != null) {
+            hasData = true;
             long graceNanos = GRACE_ELECTION_TIMEOUTS * timeoutNanos;
             if (now - state.bootstrapNanos > graceNanos) {
                 view.endNew();
@@ -170,6 +178,11 @@ public final class NewGroups {
             return done;
         }
         state.bootstrapNanos = now;
+        if (hasData && !state.knowsOfData) {
+            group.context()
+                    .turn()
+                    .post(() -> state.knowsOfData = step(group, new Event.HostHasData()));
+        }
         // The application may be about to open the groups that this host stores.
         int timeouts = unopened.isEmpty() ? 1 : UNOPENED_ELECTION_TIMEOUTS;
         boolean isEarly = now - state.openedNanos < timeouts * timeoutNanos;

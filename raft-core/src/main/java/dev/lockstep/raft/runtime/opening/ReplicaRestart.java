@@ -19,6 +19,8 @@ import org.slf4j.Logger;
 final class ReplicaRestart {
     private static final Logger LOG = Loggers.of(ReplicaRestart.class);
     private static final int MAX_CAUSES = 16;
+    private static final String WAITS =
+            "its store opens once a file descriptor is free. Raise the limit of open files";
 
     private ReplicaRestart() {}
 
@@ -28,6 +30,14 @@ final class ReplicaRestart {
                 .limit(MAX_CAUSES)
                 .filter(IOException.class::isInstance)
                 .anyMatch(cause -> Throwables.text(cause).contains("Too many open files"));
+    }
+
+    /** Says why a replica is still opening, in the log once, and as its lack of a leader. */
+    static void reportWait(GroupContext context, Throwable cause) {
+        if (!WAITS.equals(context.view().noLeaderCause())) {
+            context.view().noLeaderCause(WAITS);
+            context.log().error(LOG, "Group {}: {}", context.group(), WAITS, cause);
+        }
     }
 
     /**

@@ -143,6 +143,8 @@ class DescriptorShortageTest {
         var unusedSnapshot = groups.getFirst().snapshot();
         cluster.pass(Duration.ofSeconds(4));
 
+        assertThat(cluster.host("n1").findings().toString()).contains("file descriptor");
+
         failing = Set.of();
         write();
 
