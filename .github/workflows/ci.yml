@@ -22,6 +22,9 @@ jobs:
           distribution: temurin
           java-version: 25
           cache: maven
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       # CI=true would add the checks that the stages run.
       - run: env -u CI examples/kv/demo --check
       - run: env -u CI mvn -B -ntp verify
@@ -45,6 +48,9 @@ jobs:
           distribution: temurin
           java-version: 25
           cache: maven
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       - uses: mamba-org/setup-micromamba@v2 # fetches Kubernetes and other JDKs
         with:
           init-shell: none

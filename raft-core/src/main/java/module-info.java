@@ -40,6 +40,9 @@ module dev.lockstep.raft.core {
     exports dev.lockstep.raft.runtime.apply to
             dev.lockstep.raft.storage.tools,
             dev.lockstep.raft.testkit;
+    exports dev.lockstep.raft.runtime.plugin to
+            dev.lockstep.raft.storage.tools,
+            dev.lockstep.raft.testkit;
     exports dev.lockstep.raft.runtime.backup to
             dev.lockstep.raft.storage.tools;
     exports dev.lockstep.raft.runtime.capability to

@@ -82,7 +82,7 @@ class MixedPairIT {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "feature-level=3",
+                "feature-level=4",
                 "supports.transfer=1",
                 "supports.schedule=1",
                 "supports.urgent-whole=1"

@@ -78,7 +78,9 @@ class SalesTest {
         }
         try (Previous previous = new Previous(root)) {
             previous.open();
-            assertThatIOException().isThrownBy(previous::checkData).withMessageContaining("V2");
+            assertThatIOException()
+                    .isThrownBy(previous::checkData)
+                    .withMessageContaining("totals2");
         }
     }
 }

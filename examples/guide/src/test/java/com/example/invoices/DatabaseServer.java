@@ -63,7 +63,7 @@ final class DatabaseServer implements AutoCloseable {
             url =
                     "jdbc:mariadb://127.0.0.1:"
                             + port
-                            + "/shop?user=test&createDatabaseIfNotExist=true";
+                            + "/shop?user=test&createDatabaseIfNotExist=true&sslMode=disable";
             process =
                     start(
                             List.of(),

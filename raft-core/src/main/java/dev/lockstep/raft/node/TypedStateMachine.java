@@ -3,7 +3,7 @@ package dev.lockstep.raft.node;
 import dev.lockstep.raft.model.HeldBack;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.runtime.apply.WrapperProbe;
+import dev.lockstep.raft.runtime.plugin.WrapperProbe;
 import dev.lockstep.raft.runtime.proposal.TimerValidation;
 import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.spi.Command;

@@ -6,7 +6,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.PublishedEvent;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
-import dev.lockstep.raft.runtime.apply.Wrappers;
+import dev.lockstep.raft.runtime.plugin.Wrappers;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.ComparableState;
 import dev.lockstep.raft.spi.DurableStateMachine;

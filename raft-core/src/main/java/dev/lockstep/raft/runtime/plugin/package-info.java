@@ -1,4 +1,4 @@
-/** Makes up for what a custom store may omit or get wrong. */
+/** Makes up for what a custom store or wrapper may omit or get wrong. */
 @NullMarked
 package dev.lockstep.raft.runtime.plugin;
 

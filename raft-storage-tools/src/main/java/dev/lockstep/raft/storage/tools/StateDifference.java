@@ -1,7 +1,7 @@
 package dev.lockstep.raft.storage.tools;
 
 import dev.lockstep.raft.model.StateHash;
-import dev.lockstep.raft.runtime.apply.Wrappers;
+import dev.lockstep.raft.runtime.plugin.Wrappers;
 import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.ComparableState;
 import dev.lockstep.raft.spi.DurableStateMachine;

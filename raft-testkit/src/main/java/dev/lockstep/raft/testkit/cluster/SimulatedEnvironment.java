@@ -7,7 +7,7 @@ import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
-import dev.lockstep.raft.runtime.apply.WrapperProbe;
+import dev.lockstep.raft.runtime.plugin.WrapperProbe;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.StateMachine;

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.testkit.diagnosis;
 
-import dev.lockstep.raft.runtime.apply.Wrappers;
+import dev.lockstep.raft.runtime.plugin.Wrappers;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.StateMachine;
 import java.lang.reflect.Field;

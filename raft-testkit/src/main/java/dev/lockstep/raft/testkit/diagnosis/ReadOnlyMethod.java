@@ -2,7 +2,7 @@ package dev.lockstep.raft.testkit.diagnosis;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.TypedStateMachine;
-import dev.lockstep.raft.runtime.apply.Wrappers;
+import dev.lockstep.raft.runtime.plugin.Wrappers;
 import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.function.BiConsumer;

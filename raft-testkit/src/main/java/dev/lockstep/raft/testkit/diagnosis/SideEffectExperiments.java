@@ -1,7 +1,7 @@
 package dev.lockstep.raft.testkit.diagnosis;
 
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.runtime.apply.Wrappers;
+import dev.lockstep.raft.runtime.plugin.Wrappers;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.ComparableState;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.testkit.upgrade;
 
 import dev.lockstep.raft.node.Codecs;
-import dev.lockstep.raft.runtime.apply.Wrappers;
+import dev.lockstep.raft.runtime.plugin.Wrappers;
 import dev.lockstep.raft.spi.CheckpointStateMachine;
 import dev.lockstep.raft.spi.DescribedFormat;
 import dev.lockstep.raft.spi.StateMachine;

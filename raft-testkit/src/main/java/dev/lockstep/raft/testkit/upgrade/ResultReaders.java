@@ -4,7 +4,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.node.TypedStateMachine;
-import dev.lockstep.raft.runtime.apply.Wrappers;
+import dev.lockstep.raft.runtime.plugin.Wrappers;
 import dev.lockstep.raft.spi.DescribedFormat;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.diagnosis.Values;

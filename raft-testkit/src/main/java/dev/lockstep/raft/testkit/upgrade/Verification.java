@@ -3,7 +3,7 @@ package dev.lockstep.raft.testkit.upgrade;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
-import dev.lockstep.raft.runtime.apply.Wrappers;
+import dev.lockstep.raft.runtime.plugin.Wrappers;
 import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.ComparableState;
 import dev.lockstep.raft.testkit.diagnosis.Output;

@@ -1,4 +1,4 @@
-package dev.lockstep.raft.runtime.apply;
+package dev.lockstep.raft.runtime.plugin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;

@@ -1,4 +1,4 @@
-package dev.lockstep.raft.runtime.apply;
+package dev.lockstep.raft.runtime.plugin;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.LazyResults;
