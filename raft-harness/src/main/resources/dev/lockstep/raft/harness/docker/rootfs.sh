@@ -47,9 +47,9 @@ case ${1:-} in
             --add-modules java.logging,java.naming,java.xml,jdk.crypto.ec,jdk.jfr,jdk.management,jdk.naming.dns,jdk.unsupported >&2
         "$root/opt/jre/bin/java" -Xshare:dump >&2
         add_libraries_of "$root"/opt/jre/{bin/java,lib/*.so,lib/server/*.so}
-        # Netty's native transports link to these parts of glibc, which the JVM may not.
+        # Netty's native transports and RocksDB link to these libraries, which the JVM may not.
         libc=$(ldd "$root/opt/jre/bin/java" | sed -n 's|.*=> \(.*\)/libc\.so.*|\1|p')
-        for library in "$libc"/lib{dl.so.2,pthread.so.0,rt.so.1}; do
+        for library in "$libc"/lib{dl.so.2,pthread.so.0,rt.so.1,stdc++.so.6,gcc_s.so.1}; do
             [ ! -e "$library" ] || install -D "$library" "$root$library"
         done
         ln -s /opt/jre/bin/java "$root/bin/java"
