@@ -232,8 +232,8 @@ class TransportMistakesTest {
     static Stream<Mistake<Transport>> omissions() {
         return Stream.of(
                 of(
-                        "transportThatCarriesAttributesCarriesTrialDecoding",
-                        "must carry CheckCommands",
+                        "everyMessageTypeArrivesUnchanged",
+                        "must carry every message type",
                         "send",
                         call ->
                                 call.<Envelope>arg(1).message() instanceof CheckCommands
