@@ -162,11 +162,14 @@ step_rolling_mistakes() {
     measure delete_two_pods 3
     kubectl cordon tour >/dev/null
     kubectl delete pod kv-0 >/dev/null
+    sleep 12 # a pod that has left more recently counts as a part of the uninstallation
     helm uninstall kv >/dev/null
     await logs_have kv-1 "waits before it stops: group"
     sleep 10
     kubectl get pod kv-1 kv-2 >/dev/null || fail "an outage was taken for an uninstallation"
-    kubectl exec kv-1 -- sh -c 'kill 1'
+    kubectl delete pod kv-1 --now --wait=false >/dev/null
+    sleep 10
+    kubectl exec kv-1 -- sh -c 'kill 1' || fail "--now has ended the hook, so the guide is outdated"
     await has_no_pods
     kubectl uncordon tour >/dev/null
 }

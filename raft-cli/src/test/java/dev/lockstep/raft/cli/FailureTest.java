@@ -216,7 +216,9 @@ class FailureTest {
                 });
         String drain = "drain -e " + serve(server, reply(200, DRAINED)).replace("http://", "");
         run(drain, "n1", "--cacert", client, "--cert", client).fails(4, "TLS failed");
-        run(drain, "n1", "--cacert", host).fails(4, "cannot reach");
+        // The JDK's server closes at once, so its alert about the missing certificate may be lost.
+        Run anonymous = run(drain, "n1", "--cacert", host);
+        anonymous.fails(anonymous.err().contains("certificate_required") ? 5 : 4, "localhost");
         run(drain, "n2", "--cacert", host, "--cert", client).fails(4, "without TLS");
         assertThat(posts).isEmpty();
         run(drain, "n1", "--cacert", host, "--cert", client).prints("drained");

@@ -17,6 +17,7 @@ import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -163,7 +164,8 @@ class RocksGroupTest {
             if (file.toString().endsWith(".sst")) {
                 byte[] bytes = Files.readAllBytes(file);
                 bytes[5] ^= 1;
-                Files.write(file, bytes);
+                Files.write(
+                        file, bytes, StandardOpenOption.WRITE); // a compaction may be reading it
             }
         }
 
