@@ -18,6 +18,9 @@ final class Store extends RocksStateMachine<String, String, String> {
 
     @Override
     protected String apply(String command, Transaction transaction) {
+        if (command.equals(System.getenv("FAILING_COMMAND"))) {
+            throw new IllegalStateException("a bug that the next release fixes");
+        }
         String[] keyAndValue = command.split(" ", 2);
         transaction.put(VALUES, keyAndValue[0], keyAndValue[1]);
         return "OK";

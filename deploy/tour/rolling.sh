@@ -173,3 +173,20 @@ step_rolling_mistakes() {
     await has_no_pods
     kubectl uncordon tour >/dev/null
 }
+
+# Halts the state machine on every pod, and rolls out the fix.
+step_rolling_halted() {
+    build_service plain PlainService
+    install_rolling --set application=custom,image.repository=plain,password.generate=false \
+        --set-json 'env=[{"name": "FAILING_COMMAND", "value": "poison 1"}]'
+    start_writer
+    check_writes 3
+    redis "$service" set poison 1 >/dev/null || true
+    await_pods condition=Ready=false kv-{0..2}
+    upgrade --set-json 'env=[]'
+    kubectl delete pod kv-0 kv-1 --timeout 1m >/dev/null
+    roll_out
+    start_writer
+    [ "$(limit=60 redis "$service" get poison)" = 1 ] || fail "the failed command was not applied"
+    check_writes 3
+}
