@@ -67,6 +67,7 @@ module dev.lockstep.raft.core {
             dev.lockstep.raft.client;
     exports dev.lockstep.raft.runtime.options to
             dev.lockstep.raft.admin,
+            dev.lockstep.raft.client,
             dev.lockstep.raft.config,
             dev.lockstep.raft.transport.netty;
     exports dev.lockstep.raft.runtime.request to

@@ -44,6 +44,7 @@ final class MembersHost {
             case "propose" -> group.renewingSession().propose(Payload.EMPTY).join().asString();
             case "change" -> change(group, words[2], NodeId.of(words[3]));
             case "swap" -> swap(group, words[2], words[3]);
+            case "lead" -> group.ensureLeader(host.identity().node()).join().value();
             case "member" -> member(group, NodeId.of(words[2]));
             case "standing" -> standing(group);
             default -> throw new IllegalArgumentException("unknown request " + words[0]);

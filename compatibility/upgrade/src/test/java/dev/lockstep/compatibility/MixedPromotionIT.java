@@ -119,7 +119,8 @@ class MixedPromotionIT {
         open("wrong", node, Behavior.MISCOUNTS);
         learner.change(Action.ADD_VOTER, LEARNER);
         learner.await("STATE_DIVERGED.*", "standing");
-        learner.awaitRole(DIFFERS);
+        // A verdict before the leader's next heartbeat precedes its record of the learner.
+        learner.awaitRole(DIFFERS + "|learner CATCHING_UP");
     }
 
     /**
@@ -154,11 +155,10 @@ class MixedPromotionIT {
         learner.await("REFUSED: .*learner new.*", "swap", "new", THIRD);
         learner.ask("resume");
         learner.awaitRole(VOTER);
-        leader.ask("close"); // only this version has the priority to lead now
+        learner.await("new", "lead");
 
         learner.await("REFUSED: .*setVoters.*", "swap", "new", THIRD);
 
-        leader.open(Behavior.CORRECT);
         leaving.awaitRole(VOTER);
         assertThat(learner.ask("propose", "")).isEqualTo("2");
     }

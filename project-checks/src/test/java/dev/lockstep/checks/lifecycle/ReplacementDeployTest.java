@@ -3,10 +3,12 @@ package dev.lockstep.checks.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.model.MembershipChange;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PromotionWait;
 import dev.lockstep.raft.node.RaftGroup;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
@@ -40,11 +42,11 @@ class ReplacementDeployTest {
     }
 
     @TestFactory
-    List<DynamicTest> swapInOneChangeSurvivesTheLossOfItsLeader() {
-        return Matrix.simulated(SetUp.THREE_HOSTS_ROCKSDB, ReplacementDeployTest::swapInOneChange);
+    List<DynamicTest> setVotersSurvivesTheLossOfItsLeader() {
+        return Matrix.simulated(SetUp.THREE_HOSTS_ROCKSDB, ReplacementDeployTest::swapInOneCall);
     }
 
-    private static void swapInOneChange(Site site) throws IOException {
+    private static void swapInOneCall(Site site) throws IOException {
         // Beside a witness, one full voter must stay.
         Map<String, String> successors =
                 site.witnesses.isEmpty() ? Map.of("n1", "n6", "n2", "n7") : Map.of("n1", "n6");
@@ -53,25 +55,26 @@ class ReplacementDeployTest {
             Runbook.transfer(site, "a", "n1");
         }
         RaftGroup caller = site.host("n2").group("a");
-        var change = MembershipChange.builder().expecting(caller.members().index());
+        List<NodeId> wanted = new ArrayList<>();
+        caller.members().membership().voters().forEach(voter -> wanted.add(voter.node()));
         for (String old : new TreeSet<>(successors.keySet())) {
             start(site, successors.get(old), Release.HARMLESS);
             site.node(successors.get(old)).open("a", site.voters.get("a"));
-            change.addVoter(successors.get(old)).remove(old);
+            wanted.set(wanted.indexOf(NodeId.of(old)), NodeId.of(successors.get(old)));
         }
 
-        var call = caller.changeMembers(change.build());
+        var call = caller.setVoters(wanted);
         site.await(
                 "the learners are added",
                 () -> !caller.members().membership().learners().isEmpty());
-        assertThat(caller.members().membership().voters()).hasSize(3);
+        assertThat(caller.members().membership().voters()).hasSameSizeAs(wanted);
         site.expectUnready("n1");
         site.expectUnready("n2");
         site.node("n1").kill();
         site.await("the call ends", call::isDone);
         site.start("n1");
         if (call.isCompletedExceptionally()) { // its attempt was with the lost leader
-            site.join(caller.changeMembers(change.build()));
+            site.join(caller.setVoters(wanted));
         }
 
         successors.keySet().forEach(old -> site.expectRemoval("a", old));

@@ -10,7 +10,7 @@ import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SessionCommand;
-import dev.lockstep.raft.runtime.request.CommandSizeLimit;
+import dev.lockstep.raft.runtime.options.CommandSizeLimit;
 import dev.lockstep.raft.runtime.request.UntrustedInput;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.Map;

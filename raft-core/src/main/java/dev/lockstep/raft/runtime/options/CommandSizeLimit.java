@@ -1,4 +1,4 @@
-package dev.lockstep.raft.runtime.request;
+package dev.lockstep.raft.runtime.options;
 
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
