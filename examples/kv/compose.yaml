@@ -10,6 +10,7 @@ x-node: &node
     LOCKSTEP_CLUSTER: demo
     LOCKSTEP_PEERS: n1=n1:7100,n2=n2:7100,n3=n3:7100
     LOCKSTEP_PLAINTEXT: "true" # the Raft port is not published
+    LOCKSTEP_REDIS_UNPROTECTED: "true" # the Redis port is published on loopback only
   cap_drop: [ALL]
   restart: unless-stopped
   stop_grace_period: 25s # a node may take 20 s to finish its requests

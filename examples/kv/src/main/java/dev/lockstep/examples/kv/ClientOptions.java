@@ -7,6 +7,7 @@ import dev.lockstep.raft.config.ConfigEntry;
 import dev.lockstep.raft.node.SecretFile;
 import dev.lockstep.raft.spi.PortCertificates;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -42,6 +43,14 @@ final class ClientOptions {
     private @Nullable Path key;
 
     @Option(
+            names = "--redis-unprotected",
+            fallbackValue = "true", // do not toggle a value from the config file
+            description =
+                    "Serve Redis clients without TLS or a password on a trusted network."
+                            + " Not needed on loopback.")
+    private boolean allowsUnprotected;
+
+    @Option(
             names = "--notify-keyspace-events",
             paramLabel = "CLASSES",
             description = "The cluster's keyspace notifications, such as KEA (none).")
@@ -54,15 +63,38 @@ final class ClientOptions {
      * Validates the options and reads their files.
      *
      * @param data the node's data directory
+     * @param address the resolved listen address for Redis clients
      */
-    ClientSettings load(ServerConfig sources, Path data) throws IOException {
+    ClientSettings load(ServerConfig sources, Path data, InetSocketAddress address)
+            throws IOException {
         // An unset variable, as in requirepass=${env:SECRET}, must not leave the port unprotected.
         sources.requireValueIfGiven(
                 "--requirepass", "--requirepass-file", "--redis-tls-certificate");
         password = sources.secret("--requirepass", password);
         Password required = password(data);
         tls = tls();
-        return new ClientSettings(required, tls, notifications());
+        ClientSettings settings = new ClientSettings(required, tls, notifications());
+        if (!allowsUnprotected && !address.getAddress().isLoopbackAddress()) {
+            requireProtection(settings, address);
+        }
+        return settings;
+    }
+
+    private static void requireProtection(ClientSettings settings, InetSocketAddress address) {
+        List<String> missing = new ArrayList<>();
+        if (settings.password() == null) {
+            missing.add("a password (--requirepass-file)");
+        }
+        if (settings.tls() == null) {
+            missing.add("TLS (--redis-tls-certificate, --redis-tls-key)");
+        }
+        if (!missing.isEmpty()) {
+            throw new IllegalArgumentException(
+                    ("the Redis port on %s is reachable beyond loopback, so it needs %s. On a"
+                                    + " trusted network, pass --redis-unprotected or set"
+                                    + " LOCKSTEP_REDIS_UNPROTECTED=true instead")
+                            .formatted(address.getHostString(), String.join(" and ", missing)));
+        }
     }
 
     private @Nullable Password password(Path data) throws IOException {

@@ -34,11 +34,16 @@ class ClientOptionsTest {
 
     private ClientSettings load(Map<String, String> environment, String... args)
             throws IOException {
+        return load("127.0.0.1", environment, args);
+    }
+
+    private ClientSettings load(String bind, Map<String, String> environment, String... args)
+            throws IOException {
         options = new ClientOptions();
         CommandLine line = new CommandLine(options);
         ServerConfig sources = Server.configure(line, environment, args);
         line.parseArgs(args);
-        return options.load(sources, directory.resolve("raft"));
+        return options.load(sources, directory.resolve("raft"), new InetSocketAddress(bind, 0));
     }
 
     @Test
@@ -96,6 +101,26 @@ class ClientOptionsTest {
                 .hasMessageContaining("cannot read");
         assertThatThrownBy(() -> load(Map.of(), "--redis-tls-certificate=", "--redis-tls-key="))
                 .hasMessageContaining("TLS for Redis clients");
+    }
+
+    @Test
+    @Tag("slow")
+    void portBeyondLoopbackNeedsBothTlsAndAPassword() throws Exception {
+        new KeytoolCertificates(directory).issue("a");
+        String certificate = "--redis-tls-certificate=" + directory.resolve("a.crt");
+        String key = "--redis-tls-key=" + directory.resolve("a.key");
+        assertThatThrownBy(() -> load("0.0.0.0", Map.of(), certificate, key))
+                .hasMessageContaining("needs a password (--requirepass-file).");
+        assertThatThrownBy(() -> load("::", Map.of(), "--requirepass=secret"))
+                .hasMessageContaining("needs TLS");
+        assertThat(load("0.0.0.0", Map.of(), certificate, key, "--requirepass=secret").tls())
+                .isNotNull();
+    }
+
+    @Test
+    void unprotectedPortKeepsItsPassword() throws IOException {
+        assertThat(load("0.0.0.0", Map.of(), "--redis-unprotected", "--requirepass=a").password())
+                .matches(password -> password.matches(Payload.of("a")));
     }
 
     @Test

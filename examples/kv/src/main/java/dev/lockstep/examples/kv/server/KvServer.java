@@ -123,14 +123,6 @@ public final class KvServer implements AutoCloseable {
         this.listening = bound.channel();
         serverContext.setPort(port());
         serverContext.notificationOption().applyOn(loops.next());
-        if (serverContext.settings().password() == null
-                && !address.getAddress().isLoopbackAddress()) {
-            log.warn(
-                    "Redis clients on {}:{} need no password: anyone who reaches the port can read,"
-                            + " write and change membership. Set --requirepass-file, or bind to loopback.",
-                    address.getHostString(),
-                    port());
-        }
     }
 
     private static String reason(Throwable cause) {
