@@ -44,12 +44,19 @@ public final class ClientPortTls {
         current = loader.load(null);
     }
 
-    public static ClientPortTls forServer(KeySources sources) throws IOException {
-        return withKey(sources, Credentials::accepting);
+    /**
+     * Creates the credentials of a port.
+     *
+     * @param trustKeys the prefix of its TLS keys if it requires client certificates, and otherwise
+     *     null. Its CAs must then be named
+     */
+    public static ClientPortTls forServer(KeySources sources, @Nullable String trustKeys)
+            throws IOException {
+        return withKey(sources, trustKeys, Credentials::accepting);
     }
 
     public static ClientPortTls forClient(KeySources sources) throws IOException {
-        return withKey(sources, Credentials::dialling);
+        return withKey(sources, null, Credentials::dialling);
     }
 
     /** Creates the credentials of a client that has no certificate and trusts a PEM file. */
@@ -72,13 +79,17 @@ public final class ClientPortTls {
                 });
     }
 
-    private static ClientPortTls withKey(KeySources sources, Function<Credentials, SslContext> side)
+    private static ClientPortTls withKey(
+            KeySources sources, @Nullable String trustKeys, Function<Credentials, SslContext> side)
             throws IOException {
         TlsSettings settings = sources.settings();
         return new ClientPortTls(
                 settings,
                 previous -> {
                     KeyMaterial next = KeyMaterial.read(sources);
+                    if (trustKeys != null) {
+                        next.requireNamedTrust(trustKeys);
+                    }
                     if (previous != null && previous.source.equals(next)) {
                         return previous;
                     }
@@ -122,12 +133,17 @@ public final class ClientPortTls {
         return List.copyOf(current.trusted);
     }
 
+    /** Returns whether the current CAs may identify clients, which a key store's issuer may not. */
+    public boolean identifiesClients() {
+        return current.source instanceof KeyMaterial material && material.impliedIssuer() == null;
+    }
+
     /** Returns whether the current CAs vouch for a client's chain, which must not be empty. */
     public boolean trustsClient(X509Certificate[] chain) {
         try {
             ((X509TrustManager) PemContext.trust(current.trusted)[0])
                     .checkClientTrusted(chain, chain[0].getPublicKey().getAlgorithm());
-            return true;
+            return identifiesClients();
         } catch (GeneralSecurityException | IOException untrusted) {
             return false;
         }

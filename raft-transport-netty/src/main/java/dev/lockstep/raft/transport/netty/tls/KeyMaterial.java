@@ -17,13 +17,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The contents of a host's TLS files or key stores at one moment.
  *
  * @param chain the certificate of {@code key}, followed by its issuers in order
+ * @param impliedIssuer an issuer of the chain that is trusted only because no CAs were named. It
+ *     may be a public or company-wide CA, so it must not admit anyone
  */
-record KeyMaterial(PrivateKey key, List<X509Certificate> chain, List<X509Certificate> trusted) {
+record KeyMaterial(
+        PrivateKey key,
+        List<X509Certificate> chain,
+        List<X509Certificate> trusted,
+        @Nullable X509Certificate impliedIssuer) {
 
     /**
      * Reads all sources. Paths are neither normalized nor resolved in advance, so each call follows
@@ -69,7 +76,11 @@ record KeyMaterial(PrivateKey key, List<X509Certificate> chain, List<X509Certifi
                                 open(trust, sources.trusted(), files),
                                 sameStore ? chain : List.of());
             }
-            return new KeyMaterial(pair.getPrivate(), chain, trusted);
+            return new KeyMaterial(
+                    pair.getPrivate(),
+                    chain,
+                    trusted,
+                    sources.trustIsImplied() ? issuerAmong(trusted, chain) : null);
         } catch (NoSuchFileException e) {
             throw new NoSuchFileException(source, null, "this TLS file does not exist");
         } catch (AccessDeniedException e) {
@@ -78,6 +89,35 @@ record KeyMaterial(PrivateKey key, List<X509Certificate> chain, List<X509Certifi
             // The JDK's parsers report some corrupt input with unchecked exceptions.
             throw new IOException(source + " can't be used: " + e.getMessage(), e);
         }
+    }
+
+    /** A self-signed certificate is not its own issuer here: only its key can issue others. */
+    private static @Nullable X509Certificate issuerAmong(
+            List<X509Certificate> trusted, List<X509Certificate> chain) {
+        return trusted.stream()
+                .filter(ca -> !ca.getPublicKey().equals(chain.getFirst().getPublicKey()))
+                .filter(
+                        ca ->
+                                chain.stream()
+                                        .anyMatch(each -> CertificateChains.isIssuedBy(each, ca)))
+                .findFirst()
+                .orElse(null);
+    }
+
+    /**
+     * Returns this material, if its CAs may admit others to a port.
+     *
+     * @param keys the prefix of the port's configuration keys
+     */
+    KeyMaterial requireNamedTrust(String keys) throws IOException {
+        if (impliedIssuer == null) {
+            return this;
+        }
+        throw new IOException(
+                ("no trusted CA is named beside the key store, and its own CA, %s, would admit every"
+                                + " holder of one of its certificates. Name a CA that is dedicated to this"
+                                + " cluster in %2$strusted or %2$strust-store, or with TlsOptions.withTrusted")
+                        .formatted(impliedIssuer.getSubjectX500Principal(), keys));
     }
 
     /** Names the source of the host's certificate, for messages. */

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param keyStore null if the certificate and key are PEM
  * @param trustStore null if the CAs are PEM
+ * @param trustIsImplied whether the CAs come from the key store only because none were named
  */
 public record KeySources(
         Path certificate,
@@ -16,6 +17,7 @@ public record KeySources(
         Path trusted,
         @Nullable Store keyStore,
         @Nullable Store trustStore,
+        boolean trustIsImplied,
         TlsSettings settings) {
     /** How to open a key store. */
     public static final class Store {

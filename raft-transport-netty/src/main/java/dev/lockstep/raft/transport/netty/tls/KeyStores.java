@@ -29,14 +29,23 @@ final class KeyStores {
                         "it isn't a complete PKCS#12 or JKS file. If it is PEM, configure it as PEM",
                         e);
             }
-            boolean ascii = CharBuffer.wrap(password).chars().allMatch(c -> c >= ' ' && c <= '~');
-            throw new GeneralSecurityException(
-                    "the password is wrong, or the file is corrupt"
-                            + (ascii
-                                    ? ""
-                                    : ". Check the password for line breaks and non-ASCII characters"),
-                    e);
+            throw new GeneralSecurityException(explainRefused(password), e);
         }
+    }
+
+    private static String explainRefused(char[] password) {
+        if (password.length == 0) {
+            return "it has a password, but none was given. Set the store's password";
+        }
+        if (CharBuffer.wrap(password).chars().anyMatch(c -> c > '~')) {
+            return "the password has non-ASCII characters, and may be refused although it is right:"
+                    + " Java and OpenSSL encode them differently for legacy ciphers, and a locale"
+                    + " without UTF-8 changes them. Export the file again with an ASCII password";
+        }
+        return "the password is wrong, or the file is corrupt"
+                + (CharBuffer.wrap(password).chars().anyMatch(c -> c < ' ')
+                        ? ". Check the password for line breaks"
+                        : "");
     }
 
     static KeyStore.PrivateKeyEntry keyEntry(KeyStore store, KeySources.Store access)
@@ -71,7 +80,9 @@ final class KeyStores {
         List<String> aliases = aliases(store, KeyStore.PrivateKeyEntry.class);
         if (aliases.isEmpty()) {
             throw new GeneralSecurityException(
-                    "it holds no private key. Check that it isn't the trust store");
+                    "Java finds no private key in it. Java skips a key that is not encrypted, so export"
+                            + " it with a password and without '-keypbe NONE'. Also check that it"
+                            + " isn't the trust store");
         }
         if (chosen == null) {
             if (aliases.size() > 1) {

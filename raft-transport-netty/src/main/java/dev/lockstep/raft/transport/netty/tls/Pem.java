@@ -18,6 +18,7 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -25,7 +26,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Parses PEM certificates and keys. Ignores text outside the blocks and blocks of other types. */
 final class Pem {
-    private static final Pattern BEGIN = Pattern.compile("-----BEGIN ([A-Z0-9 .#]+)-----");
+    private static final Pattern BOUNDARY = Pattern.compile("-----(BEGIN|END) ([A-Z0-9 .#]+)-----");
+
+    /** What indentation and concatenated files leave before a BEGIN on its line. */
+    private static final Pattern BLANK = Pattern.compile("(.*-----)?[\\h\\uFEFF]*");
+
+    private static final Pattern COMMENT = Pattern.compile("[\\h\\uFEFF]*#");
     private static final int SEQUENCE = 0x30;
     private static final int OCTET_STRING = 0x04;
     private static final byte[] VERSION_0 = {2, 1, 0};
@@ -163,28 +169,52 @@ final class Pem {
                     e);
         }
         List<Block> blocks = new ArrayList<>();
-        Matcher begin = BEGIN.matcher(text);
-        while (begin.find()) {
-            String label = begin.group(1);
-            if (!label.matches(labelRegex) || isCommentedOut(text, begin.start(), label)) {
+        Matcher boundary = BOUNDARY.matcher(text);
+        while (boundary.find()) {
+            String label = boundary.group(2);
+            if (!label.matches(labelRegex)) {
                 continue;
             }
-            int end = text.indexOf("-----", begin.end());
-            if (!text.startsWith("-----END " + label, end)) {
+            if (boundary.group(1).equals("END")) {
+                throw new GeneralSecurityException(
+                        "a "
+                                + label
+                                + " block has no intact BEGIN line. Restore or delete the block");
+            }
+            MatchResult begin = boundary.toMatchResult();
+            if (!boundary.find() || !boundary.group().equals("-----END " + label + "-----")) {
                 throw new GeneralSecurityException(
                         "it is truncated: a " + label + " block has no END line");
             }
-            blocks.add(new Block(label, text.substring(begin.end(), end)));
+            if (label.endsWith("KEY") || isEnabled(text, begin.start(), boundary.start())) {
+                blocks.add(new Block(label, text.substring(begin.end(), boundary.start())));
+            }
         }
         return blocks;
     }
 
-    /** A CA that an operator disabled by a prefix such as {@code #} must not be trusted. */
-    private static boolean isCommentedOut(String text, int start, String label) {
-        int line = Math.max(text.lastIndexOf('\n', start), text.lastIndexOf('\r', start)) + 1;
-        // Concatenated files leave an END line or a UTF-8 byte order mark before BEGIN.
-        return !label.endsWith("KEY")
-                && !text.substring(line, start).matches("(-----END [^-]+-----)?\\uFEFF?");
+    /** A CA that an operator has disabled must not be trusted, and no other may be skipped. */
+    private static boolean isEnabled(String text, int begin, int end)
+            throws GeneralSecurityException {
+        String prefix = lineBefore(text, begin);
+        boolean isComment = COMMENT.matcher(prefix).lookingAt();
+        if (isComment && COMMENT.matcher(lineBefore(text, end)).lookingAt()) {
+            return false;
+        }
+        if (!isComment && BLANK.matcher(prefix).matches()) {
+            return true;
+        }
+        throw new GeneralSecurityException(
+                "line "
+                        + text.substring(0, begin).lines().count()
+                        + " has text before BEGIN. To use that certificate, start it on a line of its"
+                        + " own. To disable it, delete it or start each of its lines with #");
+    }
+
+    private static String lineBefore(String text, int position) {
+        int lineBreak =
+                Math.max(text.lastIndexOf('\n', position), text.lastIndexOf('\r', position));
+        return text.substring(lineBreak + 1, position);
     }
 
     private record Block(String label, String body) {

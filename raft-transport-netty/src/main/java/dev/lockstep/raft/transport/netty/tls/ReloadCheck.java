@@ -47,7 +47,7 @@ final class ReloadCheck {
                 && (current.isAnchored() || dropsIntermediate(current, next))) {
             return path;
         }
-        KeyMaterial peer = new KeyMaterial(current.key(), current.chain(), next.trusted());
+        KeyMaterial peer = new KeyMaterial(current.key(), current.chain(), next.trusted(), null);
         String handshake = handshakeProblem(next, peer);
         return handshake != null && handshakeProblem(peer, peer) == null ? handshake : null;
     }

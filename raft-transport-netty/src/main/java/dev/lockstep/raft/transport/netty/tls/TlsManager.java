@@ -65,7 +65,7 @@ public final class TlsManager {
         this.settings = sources.settings();
         this.provider = provider;
         this.self = self;
-        current = credentials(KeyMaterial.read(sources));
+        current = credentials(KeyMaterial.read(sources).requireNamedTrust("tls."));
         warnOfRefusal(current.material());
         warnOfExpiry();
     }
@@ -76,7 +76,7 @@ public final class TlsManager {
             return; // another reload is still running
         }
         try {
-            KeyMaterial next = KeyMaterial.read(sources);
+            KeyMaterial next = KeyMaterial.read(sources).requireNamedTrust("tls.");
             if (!next.equals(current.material())) {
                 install(next);
             }
@@ -96,7 +96,7 @@ public final class TlsManager {
     public void reload() throws IOException {
         reloadLock.lock();
         try {
-            install(KeyMaterial.read(sources));
+            install(KeyMaterial.read(sources).requireNamedTrust("tls."));
         } finally {
             reloadLock.unlock();
         }
@@ -124,7 +124,8 @@ public final class TlsManager {
         LOG.info("{}: new connections use the certificate valid until {}", self.node(), expiry());
         warnOfRefusal(next);
         if (next.isAnchored()
-                && !new KeyMaterial(next.key(), next.chain(), previous.trusted()).isAnchored()) {
+                && !new KeyMaterial(next.key(), next.chain(), previous.trusted(), null)
+                        .isAnchored()) {
             LOG.warn(
                     "{}: the CA of its certificate is newly trusted. Peers refuse new connections"
                             + " until they trust it too",

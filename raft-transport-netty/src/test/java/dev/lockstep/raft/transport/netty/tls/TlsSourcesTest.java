@@ -139,6 +139,32 @@ class TlsSourcesTest extends LeakChecked {
     }
 
     @Test
+    void trustsEachCaOfAnIndentedOrJoinedBundle() throws Exception {
+        TestCertificate next = TestCertificate.root("next", "EC");
+        for (String bundle :
+                List.of(
+                        ca.pem() + " " + next.pem(),
+                        ca.pem() + next.pem().indent(4).replace("    ", "\t\u00a0"),
+                        ca.pem().strip() + " " + next.pem(),
+                        (ca.pem() + next.pem()).replace('\n', ' '))) {
+            write("ca.crt", bundle);
+            assertThat(KeyMaterial.read(TestNet.keySources(pem(leaf))).trusted())
+                    .containsExactly(ca.certificate(), next.certificate());
+        }
+    }
+
+    @Test
+    void bundleWithADoubtfulCertificateIsRefused() throws Exception {
+        String next = TestCertificate.root("next", "EC").pem();
+        for (String prefix : List.of("# the next CA", "ca: ", "// ")) {
+            write("ca.crt", prefix + next + ca.pem());
+            assertFails(pem(leaf), "ca.crt", "line 1 has text before BEGIN");
+        }
+        write("ca.crt", ca.pem() + next.substring(1));
+        assertFails(pem(leaf), "ca.crt", "no intact BEGIN line");
+    }
+
+    @Test
     void explainsUnusablePem() throws Exception {
         assertFails(
                 text(leaf.pem() + leaf.keyPem().replace("PRIVATE", "ENCRYPTED PRIVATE")),
@@ -176,10 +202,13 @@ class TlsSourcesTest extends LeakChecked {
         KeyStore store = emptyStore();
         put(store, "n1", leaf, ca);
         char[] erased = PASSWORD.clone();
+        Path trusted = folder.resolve("ca.crt");
         List<TlsManager> hosts =
                 List.of(
-                        start(TlsOptions.pkcs12(save(store, "n1.p12"), erased)),
-                        start(TlsOptions.ofKeyStore(store, erased)));
+                        start(
+                                TlsOptions.pkcs12(save(store, "n1.p12"), erased)
+                                        .withTrusted(trusted)),
+                        start(TlsOptions.ofKeyStore(store, erased).withTrusted(trusted)));
         erased[0] = 0;
         TestCertificate next = ca.issue("n1", "EC");
         put(store, "n1", next, ca);
@@ -213,21 +242,48 @@ class TlsSourcesTest extends LeakChecked {
     }
 
     @Test
+    void issuerInAKeyStoreAdmitsPeersOnlyIfItIsNamed() throws Exception {
+        KeyStore keys = emptyStore();
+        put(keys, "n1", leaf, ca);
+        TlsOptions alone = TlsOptions.ofKeyStore(keys, PASSWORD);
+        assertFails(alone, "CN=ca", "tls.trusted");
+        keys.setCertificateEntry("root", ca.certificate()); // keytool needs it to import the chain
+        assertFails(alone, "CN=ca", "tls.trusted");
+        assertPresents(start(alone.withTrustStore(keys)), leaf);
+    }
+
+    @Test
+    void reloadDoesNotStartToTrustAnIssuer() throws Exception {
+        KeyStore keys = emptyStore();
+        put(keys, "n1", leaf);
+        keys.setCertificateEntry("pinned", leaf.certificate());
+        TlsManager tls = start(TlsOptions.ofKeyStore(keys, PASSWORD));
+        keys.setCertificateEntry("root", ca.certificate());
+        assertThatThrownBy(tls::reload).hasMessageContaining("tls.trusted");
+        assertThat(tls.trusted()).containsExactly(leaf.certificate());
+    }
+
+    @Test
     void explainsUnusableKeyStores() throws Exception {
         KeyStore store = emptyStore();
         TlsOptions options = TlsOptions.ofKeyStore(store, PASSWORD);
         assertThat(options.toString()).doesNotContain("s3cret");
-        assertFails(options, "no private key");
+        assertFails(options, "no private key", "not encrypted");
         put(store, "a", leaf);
         assertFails(options, "no trusted certificate");
         char[] wrong = "s3cret-typo".toCharArray();
         assertFails(TlsOptions.ofKeyStore(store, wrong), "password of key 'a' is wrong");
         assertFails(TlsOptions.pkcs12(save(store, "n1.p12"), wrong), "n1.p12", "password is wrong");
+        Path file = folder.resolve("n1.p12");
+        assertFails(TlsOptions.pkcs12(file, new char[0]), "has a password, but none was given");
+        assertFails(
+                TlsOptions.pkcs12(file, "gr\u00fc\u00dfe".toCharArray()), "although it is right");
         assertFails(TlsOptions.pkcs12(folder.resolve("ca.crt"), PASSWORD), "configure it as PEM");
         put(store, "b", leaf, ca);
         assertFails(options, "several private keys", "[a, b]");
         assertFails(options.withKeyAlias("c"), "'c'", "[a, b]");
-        assertPresents(start(options.withKeyAlias("b").withProtocols("TLSv1.3")), leaf);
+        assertPresents(
+                start(options.withKeyAlias("b").withTrusted(folder.resolve("ca.crt"))), leaf);
     }
 
     @Test
