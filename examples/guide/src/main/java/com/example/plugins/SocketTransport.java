@@ -14,6 +14,8 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.security.cert.X509Certificate;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -158,6 +160,11 @@ final class SocketTransport implements Transport {
         Peer peer = peers.get(to);
         SendQueue queue = peer == null ? null : peer.queue;
         return queue != null && queue.offer(envelope);
+    }
+
+    @Override
+    public List<X509Certificate> trustedAuthorities() {
+        return List.of();
     }
 
     @Override

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.client;
 
 import dev.lockstep.raft.node.RaftHost;
-import dev.lockstep.raft.transport.netty.NettyTransport;
+import dev.lockstep.raft.spi.Transport;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -24,7 +24,7 @@ record ServerSecurity(
         X509Certificate shared =
                 tls == null || !needsCertificate
                         ? null
-                        : tls.sharedAuthority(peerAuthorities(host), chain);
+                        : tls.sharedAuthority(host.transport().trustedAuthorities(), chain);
         return shared == null
                 ? null
                 : "the peer port trusts the CA "
@@ -34,9 +34,19 @@ record ServerSecurity(
                         + " client-server.client-certificates=false";
     }
 
-    static List<X509Certificate> peerAuthorities(RaftHost host) {
-        return host.transport() instanceof NettyTransport netty
-                ? netty.trustedAuthorities()
-                : List.of();
+    /** The default method reports no CAs, also in a wrapper around a transport with TLS. */
+    static void requireKnownPeerAuthorities(Transport transport) {
+        try {
+            if (transport.getClass().getMethod("trustedAuthorities").isDefault()) {
+                throw new IllegalArgumentException(
+                        "the transport "
+                                + transport.getClass().getName()
+                                + " does not say which CAs it trusts, so a client's certificate might"
+                                + " also admit it as a peer. Override trustedAuthorities(): forward it"
+                                + " in a wrapper, or return an empty list if peers have no TLS");
+            }
+        } catch (NoSuchMethodException e) {
+            throw new LinkageError(e.getMessage(), e);
+        }
     }
 }

@@ -179,26 +179,18 @@ class AuthorizationTest {
     }
 
     @Test
-    void keptAuthorizerAppliesBesideALaterOne() throws IOException {
+    void everyAuthorizerApplies() throws IOException {
         String address =
                 cluster.serve(
                         "n1",
                         ClientServer.builder()
                                 .authorizer(TOKEN)
-                                .keepAuthorizer()
                                 .authorizer((client, group, op) -> op == Operation.READ));
         GroupClient right = cluster.remote(seeded(address).token("right"));
         assertThat(failure(right.read(Payload.EMPTY))).isNull();
         assertThat(reason(right.propose(X))).isEqualTo(NotDone.Reason.REFUSED);
         assertThat(reason(cluster.remote(seeded(address).token("wrong")).read(Payload.EMPTY)))
                 .isEqualTo(NotDone.Reason.REFUSED);
-    }
-
-    @Test
-    void authorizerThatWasNotKeptIsReplaced() throws IOException {
-        var builder = ClientServer.builder().authorizer(TOKEN).authorizer(appending(""));
-        assertThat(failure(cluster.remote(seeded(cluster.serve("n1", builder))).propose(X)))
-                .isNull();
     }
 
     @Test
@@ -252,7 +244,7 @@ class AuthorizationTest {
     private GroupClient connect(Authorizer... authorizers) throws IOException {
         ClientServer.Builder builder = ClientServer.builder();
         for (Authorizer authorizer : authorizers) {
-            builder.authorizer(authorizer).keepAuthorizer();
+            builder.authorizer(authorizer);
         }
         return cluster.remote(seeded(cluster.serve("n1", builder)));
     }

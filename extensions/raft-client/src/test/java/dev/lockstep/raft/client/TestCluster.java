@@ -26,6 +26,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -119,6 +120,11 @@ final class TestCluster implements AutoCloseable {
             return partitioned.contains(node)
                     || partitioned.contains(to.value())
                     || real.send(to, envelope);
+        }
+
+        @Override
+        public List<X509Certificate> trustedAuthorities() {
+            return real.trustedAuthorities();
         }
 
         @Override

@@ -11,6 +11,7 @@ import dev.lockstep.raft.spi.PeerBoots;
 import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.Transport;
 import java.io.IOException;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -66,6 +67,11 @@ final class SeverableTransport implements Transport {
     @Override
     public boolean send(NodeId to, Envelope envelope) {
         return isLost(to) ? !severed : carrier.send(to, envelope);
+    }
+
+    @Override
+    public List<X509Certificate> trustedAuthorities() {
+        return carrier.trustedAuthorities();
     }
 
     @Override

@@ -13,6 +13,7 @@ import dev.lockstep.raft.spi.Transport;
 import dev.lockstep.raft.testkit.engine.SimulatedLoop;
 import dev.lockstep.raft.testkit.engine.SimulatedProcess;
 import dev.lockstep.raft.transport.netty.flow.LaneMemory;
+import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -92,6 +93,11 @@ public final class SimulatedTransport implements Transport {
         }
         outbox.add(new Queued(wire(to), envelope, memory));
         return true;
+    }
+
+    @Override
+    public List<X509Certificate> trustedAuthorities() {
+        return List.of();
     }
 
     @Override
