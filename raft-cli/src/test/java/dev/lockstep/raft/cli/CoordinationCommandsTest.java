@@ -108,9 +108,8 @@ class CoordinationCommandsTest {
     }
 
     @Test
-    void locksShowHolderTokenAndWaitersWithoutCredentials() throws IOException {
+    void locksShowHolderTokenAndWaiters() throws IOException {
         start("n1");
-        environment.remove("LOCKSTEPCTL_TOKEN");
         FencedLock lock = coordination.lock(HOSTILE);
         lock.lock();
         String token = Long.toString(lock.token());
@@ -276,9 +275,11 @@ class CoordinationCommandsTest {
         assertThat(run("latches list", HOSTILE).prints(ESCAPED).out()).hasLineCount(2);
         run("--json atomic-longs list job/").prints("\"" + Long.MIN_VALUE + "\"");
         Map<String, String> anonymous = Map.of("LOCKSTEPCTL_ENDPOINTS", endpoint("n1"));
-        Run.of(anonymous, "latches list job/500").prints("job/500");
         for (String command :
                 List.of(
+                        "locks list",
+                        "leases list",
+                        "latches list",
                         "atomic-longs list",
                         "atomic-longs delete kept --yes",
                         "latches delete job/1 --yes")) {

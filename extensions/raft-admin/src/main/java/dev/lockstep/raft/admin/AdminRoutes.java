@@ -72,8 +72,11 @@ final class AdminRoutes implements AutoCloseable {
                                         () -> Response.text(200, metrics.get()), scraper),
                         scraper);
         routes.put("/metrics", new Route(Route.Kind.PROBE, request -> scrapes.get()));
-        for (String path : AdminApi.GET_PATHS) {
+        for (String path : AdminApi.STATUS_PATHS) {
             routes.put(path, call(Route.Kind.READ, request -> api.get(path, request::parameter)));
+        }
+        for (String path : AdminApi.LIST_PATHS) {
+            routes.put(path, call(Route.Kind.LIST, request -> api.get(path, request::parameter)));
         }
         for (String path : AdminApi.POST_PATHS) {
             Route.Kind kind =

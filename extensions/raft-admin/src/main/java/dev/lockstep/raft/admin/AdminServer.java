@@ -12,8 +12,10 @@ import dev.lockstep.raft.node.SecretFile;
 import dev.lockstep.raft.runtime.capability.ReservedAttributes;
 import dev.lockstep.raft.runtime.options.TextFile;
 import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.RaftMetrics;
+import dev.lockstep.raft.spi.Transport;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.TlsOptions;
 import dev.lockstep.raft.transport.netty.platform.NettyThreadLocals;
@@ -44,8 +46,9 @@ import org.slf4j.LoggerFactory;
  * hostBuilder.extension(AdminServer.builder().listen("8080").token(secret).build());
  * }</pre>
  *
- * <p>Anyone who can connect can read the status. Changes, backups and map keys need the token or a
- * client certificate. An instance serves one host, once.
+ * <p>Anyone who can connect can read the status. Changes, backups and application data need the
+ * token or, if none is set, a client certificate. Beyond loopback, a token needs TLS. An instance
+ * serves one host, once.
  */
 public final class AdminServer implements HostExtension, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AdminServer.class);
@@ -57,6 +60,7 @@ public final class AdminServer implements HostExtension, AutoCloseable {
     private final @Nullable String token;
     private final @Nullable Path tokenFile;
     private final @Nullable TlsOptions tls;
+    private final @Nullable Boolean plaintext;
     private final @Nullable Supplier<String> applicationMetrics;
     private final boolean metricsPerGroup;
     private final ActivityRecorder recorder = new ActivityRecorder(Clock.SYSTEM);
@@ -76,6 +80,7 @@ public final class AdminServer implements HostExtension, AutoCloseable {
         token = from.token;
         tokenFile = from.tokenFile;
         tls = from.tls;
+        plaintext = from.plaintext;
         applicationMetrics = from.metrics;
         metricsPerGroup = from.metricsPerGroup;
     }
@@ -101,6 +106,41 @@ public final class AdminServer implements HostExtension, AutoCloseable {
                     "the admin endpoint built in code drops or replaces the configured admin.tls.*;"
                             + " start from AdminConfig.builder(config), and set TLS in one place only");
         }
+        if (Objects.equals(configured.plaintext, false) && allowsPlaintext()) {
+            throw new IllegalArgumentException(
+                    "plaintext(true) contradicts admin.plaintext=false; remove one");
+        }
+    }
+
+    private boolean allowsPlaintext() {
+        return Objects.equals(plaintext, true);
+    }
+
+    /** Refuses an unsafe set-up before the host opens anything. */
+    private void checkExposure() {
+        if (tls != null && allowsPlaintext()) {
+            throw new IllegalArgumentException(
+                    "admin.tls.* and admin.plaintext exclude each other; remove one");
+        }
+        if (token != null && tls == null && !allowsPlaintext() && !listensOnLoopback()) {
+            throw new IllegalArgumentException(
+                    "the admin endpoint's address "
+                            + listen
+                            + " is not loopback, and without TLS its token and backups would cross the"
+                            + " network unencrypted. Set admin.tls.* or, on a trusted network,"
+                            + " admin.plaintext=true");
+        }
+    }
+
+    private boolean listensOnLoopback() {
+        InetAddress address = new InetSocketAddress(listen.host(), 0).getAddress();
+        return address != null && address.isLoopbackAddress();
+    }
+
+    @Override
+    public void validate(
+            NodeId node, Peers peers, Transport transport, List<HostExtension> extensions) {
+        checkExposure();
     }
 
     private boolean hasTokenOf(AdminServer configured) {
@@ -167,12 +207,13 @@ public final class AdminServer implements HostExtension, AutoCloseable {
     }
 
     private void open(RaftHost host) throws IOException {
+        checkExposure();
         requireGson();
         NodeId node = host.identity().node();
         InetAddress bind = InetAddress.getByName(listen.host());
         String name = advertisedName(bind);
         ClientPortTls keys =
-                tls == null ? null : ClientPortTls.forServer(NettyTransport.keySources(tls));
+                tls == null ? null : ClientPortTls.forServer(NettyTransport.keySources(tls), null);
         SecretFile secret =
                 tokenFile == null ? null : SecretFile.open(tokenFile, AdminServer::tokenIn, null);
         Predicate<byte[]> tokens =
@@ -185,13 +226,10 @@ public final class AdminServer implements HostExtension, AutoCloseable {
         List<String> names = new ArrayList<>(allowedHosts);
         names.addAll(List.of(name, listen.host()));
         routes = new AdminRoutes(host, readinessChecks, new AdminApi(host, recorder, keys), scrape);
+        AccessPolicy access = new AccessPolicy(tokens, keys, bind.isLoopbackAddress(), names);
         http =
                 new HttpServer(
-                        node.value(),
-                        routes::find,
-                        new AccessPolicy(tokens, tls != null, bind.isLoopbackAddress(), names),
-                        keys,
-                        HttpServer.Timeouts.DEFAULT);
+                        node.value(), routes::find, access, keys, HttpServer.Timeouts.DEFAULT);
         if (secret != null) {
             http.reloadEvery(SecretFile.POLL_INTERVAL, secret::poll);
         }
@@ -208,16 +246,7 @@ public final class AdminServer implements HostExtension, AutoCloseable {
                                 : advertise.getRawAuthority().replace(hostOf(advertise), name));
         host.advertise(ReservedAttributes.ADMIN, url);
         LOG.info(
-                "{}: admin endpoint at {}{}",
-                node,
-                url,
-                token == null && tls == null ? " (read-only)" : "");
-        if (token != null && tls == null && !bind.isLoopbackAddress()) {
-            LOG.warn(
-                    "{}: the admin token and backups cross the network unencrypted; set admin.tls.*"
-                            + " unless the network is trusted",
-                    node);
-        }
+                "{}: admin endpoint at {}{}", node, url, access.isReadOnly() ? " (read-only)" : "");
     }
 
     private static String tokenIn(String fileText) {
@@ -312,6 +341,7 @@ public final class AdminServer implements HostExtension, AutoCloseable {
         private @Nullable String token;
         private @Nullable Path tokenFile;
         private @Nullable TlsOptions tls;
+        private @Nullable Boolean plaintext;
         private @Nullable Supplier<String> metrics;
         private boolean metricsPerGroup = true;
         private @Nullable AdminServer kept;
@@ -371,7 +401,7 @@ public final class AdminServer implements HostExtension, AutoCloseable {
             return this;
         }
 
-        /** Sets the bearer token that permits changes, backups and reading maps. Default: none. */
+        /** Sets the bearer token that changes, backups and application data need. Default: none. */
         public Builder token(String token) {
             this.token = checked(token);
             tokenFile = null;
@@ -391,11 +421,21 @@ public final class AdminServer implements HostExtension, AutoCloseable {
         }
 
         /**
-         * Serves HTTPS. The trusted CAs verify other nodes' endpoints, and every client certificate
-         * from them permits what the token does. Default: plaintext.
+         * Serves HTTPS. The trusted CAs verify other nodes' endpoints. If no token is set, every
+         * client certificate from them permits what a token would. Default: no TLS.
          */
         public Builder tls(TlsOptions tls) {
             this.tls = Objects.requireNonNull(tls, "tls");
+            return this;
+        }
+
+        /**
+         * Allows a token without TLS on an address other than loopback. Default: false.
+         *
+         * @since 0.11
+         */
+        public Builder plaintext(boolean allowed) {
+            plaintext = allowed;
             return this;
         }
 

@@ -14,6 +14,7 @@ import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -52,18 +53,16 @@ class CoordinationPanelTest {
                 map.put("k" + i, MARKUP);
             }
             tab.open(admin.url());
+            for (String list : List.of("#locks", "#leases", "#maps")) {
+                sees(tab, list, "Enter the admin token");
+            }
+            tab.type("#token", TOKEN);
+            tab.type("#coordination-group", ""); // leaves the token field
             sees(tab, "#locks", SHOWN + "\tLock", SHOWN + " · lease ", Long.toString(lock.token()));
             sees(tab, "#maps", SHOWN + "\t30");
             sees(tab, "#leases", SHOWN);
 
             tab.click("#maps button");
-            sees(tab, "#keys", "Enter the admin token");
-            tab.confirm(true);
-            tab.click("#leases button");
-            sees(tab, "#revocation", "Did not revoke", "credentials");
-
-            tab.type("#token", TOKEN);
-            tab.type("#prefix", ""); // leaves the token field
             sees(tab, "#keys", "k10", "k34");
             tab.click("#keys-pages [name=next]");
             sees(tab, "#keys", "k35", "k39");

@@ -30,7 +30,8 @@ public final class AdminConfig {
         settings.get("admin.advertise", v -> builder.advertise(Values.name(v)), builder);
         settings.get("admin.allowed-hosts", v -> builder.allowedHosts(Values.list(v)), builder);
         settings.get("admin.token", v -> builder.token(Values.token(v, "admin.token")), builder);
-        settings.get("admin.token-file", v -> tokenFile(builder, Values.path(v)), builder);
+        settings.get("admin.token-file", v -> tokenFile(builder, Values.secretPath(v)), builder);
+        settings.get("admin.plaintext", v -> builder.plaintext(Values.bool(v)), builder);
         builder.metricsPerGroup(settings.get("admin.metrics-per-group", Values::bool, true));
         Settings tls = ClientConfig.under(settings, "admin.tls.", "tls.");
         if (!tls.byKey().isEmpty()) {

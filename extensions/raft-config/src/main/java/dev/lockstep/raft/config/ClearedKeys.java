@@ -14,9 +14,14 @@ final class ClearedKeys {
                     "backup.directory",
                     "backup.",
                     "autopilot.enabled",
-                    "autopilot.",
-                    ClientConfig.TOKEN,
-                    ClientConfig.PREVIOUS_TOKEN);
+                    "autopilot.");
+
+    /** Each token, as the keys that can supply it. */
+    private static final List<List<String>> TOKENS =
+            List.of(
+                    List.of(ClientConfig.TOKEN),
+                    List.of("admin.token", "admin.token-file"),
+                    List.of("client.token", "client.token-file"));
 
     private final Map<String, Setting> remaining;
     private final Map<String, Setting> cleared;
@@ -28,6 +33,7 @@ final class ClearedKeys {
 
     /** Removes the remaining settings that depend on a cleared one. */
     void removeDependents() {
+        TOKENS.forEach(this::keepUnlessReplaced);
         FEATURES.forEach(this::removeWith);
         for (String tls : List.of("tls.", "admin.tls.", "client.tls.", "client-server.tls.")) {
             removeWith(tls + "key-store", tls + "key-store-password");
@@ -39,34 +45,14 @@ final class ClearedKeys {
         }
     }
 
-    /** A secret that a template has left empty must not open a port to the network. */
-    void requireGuards() {
-        requireGuard("client-server.listen", List.of(ClientConfig.TOKEN));
-        requireGuard("admin.listen", List.of("admin.token", "admin.token-file"));
-        requireGuard("admin.listen", files("admin.tls."));
-    }
-
-    private void requireGuard(String listenKey, List<String> alternatives) {
-        Setting listen = remaining.get(listenKey);
-        if (listen == null || alternatives.stream().anyMatch(remaining::containsKey)) {
-            return;
+    /** An empty value does not turn a token off. It stays, and fails where the token is read. */
+    private void keepUnlessReplaced(List<String> keys) {
+        if (keys.stream().noneMatch(remaining::containsKey)) {
+            keys.stream()
+                    .filter(cleared::containsKey)
+                    .limit(1)
+                    .forEach(key -> remaining.put(key, cleared.get(key)));
         }
-        for (String key : alternatives) {
-            if (cleared.containsKey(key) && !listen.as(ClearedKeys::isLoopback)) {
-                throw new IllegalArgumentException(
-                        cleared.get(key)
-                                + " is empty, which would leave "
-                                + listen
-                                + " without that guard. Give it a value, listen on 127.0.0.1:PORT, or clear "
-                                + listenKey
-                                + " too");
-            }
-        }
-    }
-
-    private static boolean isLoopback(Object listen) {
-        boolean portOnly = !listen.toString().contains(":");
-        return portOnly || Values.address(listen).getAddress().isLoopbackAddress();
     }
 
     private boolean hasValue(String key) {

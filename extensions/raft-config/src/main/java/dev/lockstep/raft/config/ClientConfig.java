@@ -36,7 +36,7 @@ final class ClientConfig {
             builder.tls(tls(tls, "client-server"));
         }
         Optional.ofNullable(TransportConfig.migration(settings)).ifPresent(builder::tlsMigration);
-        return Optional.of(builder.keepAuthorizer().keepTls());
+        return Optional.of(builder.keepTls());
     }
 
     static RaftClient.Builder client(Settings settings) {

@@ -194,9 +194,7 @@ public final class ConfigLoader {
                 });
         Map<String, Setting> clearedKeys = clearedByKey();
         guards.checkHost(host, clearedKeys);
-        ClearedKeys clearing = new ClearedKeys(host, clearedKeys);
-        clearing.removeDependents();
-        clearing.requireGuards();
+        new ClearedKeys(host, clearedKeys).removeDependents();
         return new HostConfig(new Settings(host), groups);
     }
 

@@ -11,13 +11,9 @@ import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.TlsOptions;
 import java.io.IOException;
 import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Refuses to start a host whose code has turned off a guard of its peer or admin port. */
 final class ConfiguredGuards implements HostExtension {
-    private static final Logger LOG = LoggerFactory.getLogger(ConfiguredGuards.class);
-
     /** A name, because raft-admin is optional. */
     private static final String ADMIN_SERVER = "dev.lockstep.raft.admin.AdminServer";
 
@@ -37,12 +33,8 @@ final class ConfiguredGuards implements HostExtension {
                 TransportConfig.requireLoopback(
                         ownAddress(node, peers), netty.options().bindAddress());
             }
-        } else if (config.tls().isPresent() || config.transportOptions().listedPeersOnly()) {
-            LOG.warn(
-                    "{}: tls.* and transport.listed-peers-only do not apply to the"
-                            + " transport {} unless it wraps HostConfig.newTransport()",
-                    node,
-                    transport.getClass().getName());
+        } else if (config.transportOptions().listedPeersOnly() && !config.transportWasTaken()) {
+            throw dropped("transport.listed-peers-only");
         }
         extensions.stream()
                 .filter(extension -> extension.getClass().getName().equals(ADMIN_SERVER))
@@ -87,6 +79,13 @@ final class ConfiguredGuards implements HostExtension {
                         + ", so the host was not started. Use HostConfig.newTransport(), or remove the setting");
     }
 
+    /** Another kind of transport shows its TLS only once it has started. */
     @Override
-    public void start(RaftHost host) {}
+    public void start(RaftHost host) {
+        if (config.tls().isPresent()
+                && !config.transportWasTaken()
+                && host.transport().trustedAuthorities().isEmpty()) {
+            throw dropped("tls.*");
+        }
+    }
 }

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Keeps a value that may be empty by accident from turning off authentication or TLS. */
+/** Keeps a value that may be empty by accident from turning off TLS or the list of peers. */
 final class EmptiedGuards {
     /** Each guard, and the keys that can take its place. */
     private static final Map<String, List<String>> GUARDS = guards();
@@ -21,11 +21,6 @@ final class EmptiedGuards {
     private static Map<String, List<String>> guards() {
         Map<String, List<String>> guards = new TreeMap<>();
         guards.put("transport.listed-peers-only", List.of());
-        guards.put(ClientConfig.TOKEN, List.of());
-        for (String owner : List.of("admin.", "client.")) {
-            guards.put(owner + "token", List.of(owner + "token-file"));
-            guards.put(owner + "token-file", List.of(owner + "token"));
-        }
         for (String tls : List.of("tls.", "admin.tls.", "client.tls.", "client-server.tls.")) {
             guards.put(tls + "certificate", List.of(tls + "key-store"));
             guards.put(tls + "key", List.of(tls + "key-store", tls + "certificate"));
@@ -81,10 +76,9 @@ final class EmptiedGuards {
         checkSection("client.", remaining, cleared);
     }
 
-    /** Counts empty TLS files as cleared if plaintext was chosen. That never excuses a token. */
+    /** Counts empty TLS files as cleared if plaintext was chosen. */
     private void checkSection(
             String section, Map<String, Setting> remaining, Map<String, Setting> cleared) {
-        refuse(section + "token", remaining, "");
         List<String> files =
                 ClearedKeys.files(section + "tls.").stream()
                         .filter(

@@ -38,6 +38,7 @@ public final class HostConfig {
     private final FileStorage storage;
     private final TransportConfig transport;
     private final @Nullable AutopilotOptions autopilot;
+    private volatile boolean transportWasTaken;
 
     HostConfig(Settings settings, Map<String, Map<String, Setting>> groupSettings) {
         this.settings = settings;
@@ -139,7 +140,7 @@ public final class HostConfig {
                         .peers(peers)
                         .options(options)
                         .storage(storage)
-                        .transport(newTransport())
+                        .transport(transport.create())
                         .extension(new ConfiguredGuards(this));
         // Named groups are checked by start(). The lookup covers other spellings of their names.
         groups.forEach(builder::groupOptions);
@@ -156,7 +157,13 @@ public final class HostConfig {
      * {@link RaftHost.Builder#transport}.
      */
     public NettyTransport newTransport() {
+        transportWasTaken = true;
         return transport.create();
+    }
+
+    /** Returns whether code has a transport with the configured guards, which it may wrap. */
+    boolean transportWasTaken() {
+        return transportWasTaken;
     }
 
     /**

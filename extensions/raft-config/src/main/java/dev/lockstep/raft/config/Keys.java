@@ -140,7 +140,8 @@ final class Keys {
                     key("client.token", (b, v) -> b.token(Values.token(v, "client.token"))),
                     key(
                             "client.token-file",
-                            (b, v) -> b.tokenSupplier(ClientConfig.tokenFile(Values.path(v)))),
+                            (b, v) ->
+                                    b.tokenSupplier(ClientConfig.tokenFile(Values.secretPath(v)))),
                     key("client.plaintext", (b, v) -> b.plaintext(bool(v))));
 
     /** Keys that are read by name because they have no setter of their own. */
@@ -163,6 +164,7 @@ final class Keys {
                     "admin.allowed-hosts",
                     "admin.token",
                     "admin.token-file",
+                    "admin.plaintext",
                     "admin.metrics-per-group",
                     "tls.certificate",
                     "tls.key",

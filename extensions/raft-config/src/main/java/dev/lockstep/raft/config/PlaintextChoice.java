@@ -49,9 +49,6 @@ final class PlaintextChoice {
 
     /** Returns the end of an error message, which says how to choose plaintext. */
     static String remedy(String section) {
-        return ", or empty all TLS files and set "
-                + (section.equals("admin.")
-                        ? TransportConfig.PLAINTEXT + "=true in the same source"
-                        : section + "plaintext=true");
+        return ", or empty all TLS files and set " + section + "plaintext=true";
     }
 }

@@ -53,7 +53,20 @@ final class Values {
     }
 
     static String token(Object value, String key) {
-        return text(secret(text(value), key));
+        return text(secret(text(requireSecret(value)), key));
+    }
+
+    static Path secretPath(Object value) {
+        return path(requireSecret(value));
+    }
+
+    private static Object requireSecret(Object value) {
+        if (strip(value.toString()).isBlank()) {
+            throw new IllegalArgumentException(
+                    "the value is empty, perhaps because a variable is not set. Give it a value, or"
+                            + " remove the key from every source");
+        }
+        return value;
     }
 
     static boolean bool(Object value) {

@@ -21,7 +21,7 @@ class ClearedKeysTest {
     void everyOptionalKeyCanBeCleared() {
         var required = minimal().load().settings().byKey().keySet();
         for (String key : Keys.ALL) {
-            if (!required.contains(key)) {
+            if (!required.contains(key) && !key.matches(".*\\.token(-file)?")) {
                 ConfigLoader loader =
                         minimal()
                                 .map(Map.of(key, "x"))
@@ -36,13 +36,8 @@ class ClearedKeysTest {
     @CsvSource({
         "tls.key-store,transport.plaintext,false",
         "transport.listed-peers-only,transport.plaintext,false",
-        "client-server.token,client-server.listen,127.0.0.1:0",
         "client-server.tls.key-store,client-server.listen,127.0.0.1:0",
-        "admin.token,admin.listen,127.0.0.1:0",
-        "admin.token-file,admin.listen,127.0.0.1:0",
         "admin.tls.key-store,admin.listen,127.0.0.1:0",
-        "client.token,client.seeds,127.0.0.1:9",
-        "client.token-file,client.seeds,127.0.0.1:9",
         "client.tls.trusted,client.seeds,127.0.0.1:9"
     })
     void onlyAFileClearsAGuard(String key, String other, String value, @TempDir Path directory)
@@ -129,35 +124,43 @@ class ClearedKeysTest {
         assertThat(loader.load().settings().byKey().get("zone").value()).isEqualTo("a");
     }
 
-    @Test
-    void adminGuardsCannotBeClearedBeyondLoopback() {
-        for (String key : List.of("admin.token", "admin.token-file", "admin.tls.key-store")) {
-            ConfigLoader loader =
-                    minimal()
-                            .map(Map.of("admin.listen", "0.0.0.0:0", key, "x"))
-                            .map(Map.of(key, ""));
-            assertThatThrownBy(loader::load).hasMessageContainingAll(key, "without that guard");
+    @ParameterizedTest
+    @CsvSource({
+        "client-server.token,client-server.listen",
+        "admin.token,admin.listen",
+        "admin.token-file,admin.listen",
+        "client.token,client.seeds",
+        "client.token-file,client.seeds"
+    })
+    void emptyTokenIsRefusedFromEverySource(String key, String address) {
+        Consumer<ConfigLoader> load =
+                key.startsWith("client.") ? ConfigLoader::loadClient : ConfigLoader::load;
+        List<Consumer<ConfigLoader>> sources =
+                List.of(
+                        loader -> loader.map(Map.of(key, "")),
+                        loader -> loader.arguments(Map.of(key, " "), "arguments"),
+                        loader -> loader.environment(Map.of("LOCKSTEP_" + key, "")),
+                        loader -> addEmptySystemProperty(loader, key));
+        for (Consumer<ConfigLoader> source : sources) {
+            for (Map<String, String> earlier :
+                    List.of(Map.<String, String>of(), Map.of(key, "x"), Map.of(key, ""))) {
+                ConfigLoader loader = minimal().map(Map.of(address, "127.0.0.1:9")).map(earlier);
+                source.accept(loader);
+                assertThatThrownBy(() -> load.accept(loader))
+                        .hasMessageContainingAll(key, "is empty", "Give it a value");
+            }
         }
     }
 
     @Test
-    void tokenIsClearedOnlyOnLoopbackOrWithItsPort() {
+    void tokenIsClearedWithItsPortOrBesideItsReplacement() {
         ConfigLoader loader =
                 minimal()
-                        .map(
-                                Map.of(
-                                        "client-server",
-                                        Map.of(
-                                                "listen",
-                                                "0.0.0.0:0",
-                                                "token",
-                                                "t",
-                                                "plaintext",
-                                                true)))
-                        .map(Map.of("client-server.token", ""));
-        assertThatThrownBy(loader::load).hasMessageContaining("without that guard");
-        assertThat(loader.map(Map.of("client-server.listen", "127.0.0.1:0")).load().clientServer())
-                .isPresent();
-        assertThat(loader.map(Map.of("client-server.listen", "")).load().clientServer()).isEmpty();
+                        .map(Map.of("client-server.listen", "127.0.0.1:0", "admin.listen", "0"))
+                        .map(Map.of("client-server.token", "t", "admin.token-file", "missing"))
+                        .map(Map.of("client-server.token", "", "client-server.listen", ""))
+                        .map(Map.of("admin.token-file", "", "admin.token", "t"));
+        assertThat(loader.load().clientServer()).isEmpty();
+        assertThat(loader.load().settings().has("admin.token-file")).isFalse();
     }
 }

@@ -101,10 +101,7 @@ class PlaintextChoiceTest {
                                 .arguments(launch, "a")
                                 .arguments(Map.of(token, ""), "a"),
                         withTls(section)
-                                .map(
-                                        section.equals("admin")
-                                                ? Map.of("admin.listen", "0.0.0.0:0")
-                                                : Map.of(section + ".plaintext", false))
+                                .map(Map.of(section + ".plaintext", false))
                                 .arguments(launch, "a"))) {
             assertThatThrownBy(() -> load(section, loader))
                     .isInstanceOf(IllegalArgumentException.class)

@@ -96,7 +96,7 @@ final class CoordinationGroup {
 
     /** Sends a GET. The query is a series of {@link #parameter}s. */
     <T> T get(String path, String query, Class<T> type) {
-        return call(node -> cluster.get(node, path + "?group=" + name + query, type));
+        return call(node -> cluster.list(node, path + "?group=" + name + query, type));
     }
 
     <T> T query(String path, Object request, Class<T> type) {

@@ -35,7 +35,7 @@ public final class Connection {
             names = "--token-file",
             paramLabel = "FILE",
             scope = ScopeType.INHERIT,
-            description = "The token for changes, backups and map keys.")
+            description = "The token for changes, backups, locks, leases and maps.")
     @Nullable Path tokenFile;
 
     @Option(

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.admin.http;
 
+import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.NetUtil;
@@ -20,13 +21,13 @@ public final class AccessPolicy {
     private static final Pattern PRIVATE_NAME = Pattern.compile("[^.]+|.+\\.(svc|cluster\\.local)");
 
     private final @Nullable Predicate<byte[]> token;
-    private final boolean tls;
+    private final @Nullable ClientPortTls tls;
     private final boolean loopback;
     private final List<String> hostNames;
 
     public AccessPolicy(
             @Nullable Predicate<byte[]> token,
-            boolean tls,
+            @Nullable ClientPortTls tls,
             boolean loopback,
             List<String> hostNames) {
         this.token = token;
@@ -41,25 +42,43 @@ public final class AccessPolicy {
         return given -> MessageDigest.isEqual(given, token.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Returns who sent a request, or null if it has no valid credentials. */
+    /**
+     * Returns who sent a request, or null if it has no valid credentials. A certificate does not
+     * replace a configured token: its CA may be trusted only to verify the other nodes' endpoints.
+     */
     @Nullable String identify(HttpHeaders headers, @Nullable SslHandler ssl) {
-        if (ssl == null) {
-            return identifyByToken(headers);
+        String certificate = certificate(ssl);
+        if (token == null) {
+            return certificate;
         }
+        String header = headers.get("authorization", "");
+        if (!header.regionMatches(true, 0, BEARER, 0, BEARER.length())
+                || !token.test(
+                        header.substring(BEARER.length())
+                                .strip()
+                                .getBytes(StandardCharsets.UTF_8))) {
+            return null;
+        }
+        return certificate == null ? "token" : "token and " + certificate;
+    }
+
+    private @Nullable String certificate(@Nullable SslHandler ssl) {
         try {
-            return "certificate " + ssl.engine().getSession().getPeerPrincipal().getName();
+            return ssl == null || !acceptsCertificates()
+                    ? null
+                    : "certificate " + ssl.engine().getSession().getPeerPrincipal().getName();
         } catch (SSLPeerUnverifiedException noCertificate) {
-            return identifyByToken(headers);
+            return null;
         }
     }
 
-    private @Nullable String identifyByToken(HttpHeaders headers) {
-        String header = headers.get("authorization", "");
-        if (token == null || !header.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
-            return null;
-        }
-        byte[] given = header.substring(BEARER.length()).strip().getBytes(StandardCharsets.UTF_8);
-        return token.test(given) ? "token" : null;
+    private boolean acceptsCertificates() {
+        return tls != null && tls.identifiesClients();
+    }
+
+    /** Returns whether no request can have valid credentials. */
+    public boolean isReadOnly() {
+        return token == null && !acceptsCertificates();
     }
 
     /** Returns the refusal of a request, or null if it is allowed. */
@@ -69,7 +88,7 @@ public final class AccessPolicy {
         }
         String host = headers.get("host", "");
         // With TLS, the browser itself refuses a rebound name.
-        if (!tls && !identified && !isOwnName(host)) {
+        if (tls == null && !identified && !isOwnName(host)) {
             return Response.refusal(
                     403,
                     "UNKNOWN_HOST",
@@ -82,30 +101,34 @@ public final class AccessPolicy {
         }
         // A browser attaches a client certificate unasked, so credentials do not prove intent.
         String origin = headers.get("origin");
-        if (origin != null && !origin.equalsIgnoreCase((tls ? "https://" : "http://") + host)) {
+        if (kind.isPost()
+                && origin != null
+                && !origin.equalsIgnoreCase((tls != null ? "https://" : "http://") + host)) {
             return Response.refusal(
                     403,
                     "CROSS_ORIGIN",
                     "pages of other sites may not make changes; use the lockstep command");
         }
-        if (token == null && !tls) {
+        if (isReadOnly()) {
             return Response.refusal(
                     403,
                     "READ_ONLY",
-                    "changes, backups and map keys need credentials, and the node that received"
-                            + " this request has none. Set admin.token, admin.token-file or"
-                            + " admin.tls.* on every node, and restart each once 'lockstep status'"
+                    "changes, backups, locks, leases and maps need credentials, and the node that"
+                            + " received this request has none. Set admin.token, admin.token-file or"
+                            + " admin.tls.trusted on every node, and restart each once 'lockstep status'"
                             + " shows that it is safe to stop");
         }
         if (!identified) {
             return Response.refusal(
                     401,
                     "UNAUTHENTICATED",
-                    "credentials are missing or wrong; send 'Authorization: Bearer TOKEN' or a"
-                            + " trusted client certificate");
+                    "credentials are missing or wrong; "
+                            + (token == null
+                                    ? "present a trusted client certificate"
+                                    : "send 'Authorization: Bearer TOKEN', also with a client certificate"));
         }
         String type = headers.get("content-type", "").split(";", 2)[0].strip();
-        return type.equalsIgnoreCase("application/json")
+        return !kind.isPost() || type.equalsIgnoreCase("application/json")
                 ? null
                 : Response.refusal(415, "BAD_REQUEST", "send 'Content-Type: application/json'");
     }

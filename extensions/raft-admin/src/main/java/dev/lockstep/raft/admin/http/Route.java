@@ -14,6 +14,8 @@ public record Route(Kind kind, Function<Request, CompletableFuture<Response>> ha
         PROBE(Integer.MAX_VALUE),
         /** A GET without credentials. */
         READ(128),
+        /** A GET with credentials, whose response has names that the application chose. */
+        LIST(32),
         /** Like a read, but it sets its own deadline, and is cancelled if the client leaves. */
         WAIT(8),
         /** A POST with credentials, which is logged. */
@@ -30,6 +32,10 @@ public record Route(Kind kind, Function<Request, CompletableFuture<Response>> ha
         }
 
         boolean needsCredentials() {
+            return this == LIST || isPost();
+        }
+
+        boolean isPost() {
             return this == CHANGE || this == DATA || this == DOWNLOAD;
         }
     }

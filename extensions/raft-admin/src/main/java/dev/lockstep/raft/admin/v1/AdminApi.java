@@ -65,10 +65,14 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/** Serves the routes under {@code /v1}. The caller authenticates every POST. No call blocks. */
+/** Serves the routes under {@code /v1}. The caller authenticates the requests. No call blocks. */
 public final class AdminApi implements AutoCloseable {
-    /** The paths that {@link #get} serves. */
-    public static final List<String> GET_PATHS =
+    /** The paths of {@link #get} that return application data. */
+    public static final List<String> LIST_PATHS =
+            List.of("/v1/locks", "/v1/leases", "/v1/leases/owned", "/v1/latches", "/v1/maps");
+
+    /** The other paths of {@link #get}. Nodes read these from each other, without credentials. */
+    public static final List<String> STATUS_PATHS =
             List.of(
                     "/v1/node",
                     "/v1/cluster",
@@ -82,12 +86,7 @@ public final class AdminApi implements AutoCloseable {
                     Diagnosis.PATH,
                     ShardSets.PATH,
                     Promotions.PATH,
-                    "/v1/coordination",
-                    "/v1/locks",
-                    "/v1/leases",
-                    "/v1/leases/owned",
-                    "/v1/latches",
-                    "/v1/maps");
+                    "/v1/coordination");
 
     /** The paths that {@link #post} serves. */
     public static final List<String> POST_PATHS =

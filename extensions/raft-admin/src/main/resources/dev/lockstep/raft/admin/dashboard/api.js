@@ -45,6 +45,12 @@ const TIMEOUT_SECONDS = 8;
 export const get = (route, query = {}) => call(`v1/${route}?${new URLSearchParams(query)}`, {});
 
 /**
+ * Like `get`, for a route that needs credentials.
+ * @type {(route: string, query: Record<string, string>, token: string) => Promise<any>}
+ */
+export const list = (route, query, token) => call(`v1/${route}?${new URLSearchParams(query)}`, { headers: bearer(token) });
+
+/**
  * Sends a request that needs credentials, like `get`. The error's `refused` says that it certainly had no effect.
  * @param {string} route
  * @param {object} body
@@ -52,9 +58,12 @@ export const get = (route, query = {}) => call(`v1/${route}?${new URLSearchParam
  */
 export const post = (route, body, token) => call(`v1/${route}`, {
   method: 'POST',
-  headers: { 'Content-Type': 'application/json', ...(token ? { Authorization: `Bearer ${token}` } : {}) },
+  headers: { 'Content-Type': 'application/json', ...bearer(token) },
   body: JSON.stringify(body),
 });
+
+/** @param {string} token */
+const bearer = token => (token ? { Authorization: `Bearer ${token}` } : {});
 
 /** @type {(url: string, request: RequestInit) => Promise<any>} */
 async function call(url, request) {

@@ -1,5 +1,5 @@
 // The locks, leases and maps of one of this node's coordination groups.
-import { get, post } from './api.js';
+import { get, list, post } from './api.js';
 import { badge, byId, html, notice, onButton, show, table, valueOf } from './dom.js';
 import { UNKNOWN, count, plural, visible, words } from './format.js';
 import { bindKeyControls, refreshKeys, selectMap } from './keys.js';
@@ -8,13 +8,14 @@ import { Pager } from './pager.js';
 const SHOWN_PARTICIPANTS = 5;
 
 const lists = [
-  list('locks', describeLocks),
-  list('leases', describeLeases),
-  list('maps', describeMaps),
+  panel('locks', describeLocks),
+  panel('leases', describeLeases),
+  panel('maps', describeMaps),
 ];
 
 export function bindCoordinationControls() {
   byId('coordination-group').addEventListener('change', startOver);
+  byId('token').addEventListener('change', () => lists.forEach(each => each.reset()));
   onButton('leases', ({ lease, client }) => revoke(lease, client));
   onButton('maps', ({ map }) => selectMap(map));
   bindKeyControls();
@@ -40,23 +41,27 @@ function startOver() {
 }
 
 /** @type {(route: string, describe: (rows: any[]) => Element) => {refresh: () => void, reset: () => void}} */
-function list(route, describe) {
+function panel(route, describe) {
   const pager = new Pager(`${route}-pages`, load);
   let latestRequest = 0;
   let loading = false;
+  let denied = false; // rejected credentials are not sent again
 
   async function load() {
     const request = ++latestRequest;
     loading = true;
-    const page = await get(route, { group: valueOf('coordination-group'), ...pager.query() }).catch(error => error);
+    const page = await list(route, { group: valueOf('coordination-group'), ...pager.query() }, valueOf('token'))
+      .catch(error => error);
     if (request !== latestRequest) return;
     loading = false;
-    show(route, page instanceof Error ? notice('warn', `Cannot list the ${route}`, page.message) : describe(page[route]));
+    denied = page.status === 401 || page.status === 403;
+    const reason = page.status === 401 ? 'Enter the admin token above.' : page.message;
+    show(route, page instanceof Error ? notice('warn', `Cannot list the ${route}`, reason) : describe(page[route]));
     pager.show(page.next);
   }
 
   return {
-    refresh: () => loading || load(),
+    refresh: () => loading || denied || load(),
     reset() {
       show(route);
       pager.reset();

@@ -9,8 +9,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class AccessPolicyTest {
-    private final AccessPolicy local = new AccessPolicy(null, false, true, List.of("own.example"));
-    private final AccessPolicy pod = new AccessPolicy(null, false, false, List.of());
+    private final AccessPolicy local = new AccessPolicy(null, null, true, List.of("own.example"));
+    private final AccessPolicy pod = new AccessPolicy(null, null, false, List.of());
 
     private static HttpHeaders to(String host) {
         return new DefaultHttpHeaders().set("host", host);
@@ -38,12 +38,12 @@ class AccessPolicyTest {
     }
 
     @Test
-    void certificateDoesNotPermitAnotherOrigin() {
-        AccessPolicy tls = new AccessPolicy(null, true, false, List.of());
-        assertThat(tls.check(Route.Kind.CHANGE, to("kv").set("origin", "null"), true).status)
+    void credentialsDoNotPermitAnotherOrigin() {
+        AccessPolicy policy = new AccessPolicy(AccessPolicy.only("t"), null, false, List.of());
+        assertThat(policy.check(Route.Kind.CHANGE, to("kv").set("origin", "null"), true).status)
                 .isEqualTo(403);
         assertThat(
-                        tls.check(
+                        policy.check(
                                         Route.Kind.CHANGE,
                                         to("kv").set("content-type", "text/plain"),
                                         true)

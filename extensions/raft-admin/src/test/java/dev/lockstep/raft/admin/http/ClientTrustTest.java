@@ -54,7 +54,8 @@ class ClientTrustTest {
         tls =
                 ClientPortTls.forServer(
                         NettyTransport.keySources(
-                                TlsOptions.ofKeyStore(keys, PASSWORD).withTrustStore(authorities)));
+                                TlsOptions.ofKeyStore(keys, PASSWORD).withTrustStore(authorities)),
+                        null);
     }
 
     @Test
@@ -115,7 +116,7 @@ class ClientTrustTest {
                 new HttpServer(
                         "n1",
                         path -> route,
-                        new AccessPolicy(null, true, true, List.of()),
+                        new AccessPolicy(null, tls, true, List.of()),
                         tls,
                         HttpServer.Timeouts.DEFAULT)) {
             int port = server.listen(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));

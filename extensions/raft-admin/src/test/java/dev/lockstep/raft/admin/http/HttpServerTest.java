@@ -58,7 +58,7 @@ class HttpServerTest {
                 new HttpServer(
                         "n1",
                         routes::get,
-                        new AccessPolicy(AccessPolicy.only("secret"), false, true, List.of()),
+                        new AccessPolicy(AccessPolicy.only("secret"), null, true, List.of()),
                         null,
                         new HttpServer.Timeouts(request, response, change));
         port = server.listen(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
