@@ -32,7 +32,7 @@ image_repository() {
 }
 
 has_voters() {
-    [ "$(curl -s "http://$(address "$release-0"):8080/v1/group" | jq -r '.status.members.voters | sort | join(" ")')" = "$*" ]
+    [ "$(admin "$release-0" /v1/group | jq -r '.status.members.voters | sort | join(" ")')" = "$*" ]
 }
 
 uid() {
@@ -47,6 +47,18 @@ upgrade_and_wait() {
 upgrade_image() {
     upgrade --wait --set "image.tag=$1"
     expect_rolled_out "$1"
+}
+
+# The steps of ../README.md. The writer tries with and without TLS during the last. Argument: FULL_NODES
+move_to_full_security() {
+    measure upgrade_and_wait "$1" --set tls.migration=dial-plaintext
+    measure upgrade_and_wait "$1" --set tls.migration=dial-tls,rollingUpdate.maxWaitSeconds=10
+    secret "$release-certificates" 'ca\.crt' >"$ca"
+    either=true start_writer
+    upgrade_and_wait --set security=full,tls.migration=,rollingUpdate.maxWaitSeconds=900
+    use_tls_of_release
+    check_writes "$1"
+    expect_full_security
 }
 
 # The cordon keeps the first pod down, while Kubernetes terminates the last one. Argument: TAG
@@ -133,7 +145,7 @@ step_rolling() {
 # Runs PlainService.java, which loses the volume of a node that has joined.
 step_rolling_service() {
     build_service plain PlainService
-    install_rolling --set application=custom,image.repository=plain,password.generate=false
+    install_rolling --set application=custom,image.repository=plain
     ! kubectl exec kv-0 -- sh -c 'command -v lockstep' 2>/dev/null || fail "the image has the lockstep command"
     run_life_cycle kv-4
 }
@@ -144,11 +156,26 @@ step_rolling_witness() {
     install_last_release --set replicas=2,witness.enabled=true,backups.enabled=false
     ready pair-{0,1,witness-0}
     await kubectl wait statefulset/pair --for 'jsonpath={.status.readyReplicas}=2'
-    measure upgrade_and_wait 2
+    measure upgrade_and_wait 2 --set security=partial
     measure upgrade_image 2 next
     expect_on_all_pods '.spec.containers[0].lifecycle.preStop.httpGet.port' admin
     measure upgrade_while_a_pod_is_down 2 local
+    upgrade_and_wait --set password.generate=true
+    move_to_full_security 2
     remove_release
+}
+
+# Moves PlainService.java from the last release's chart and libraries, which refuse unknown variables.
+step_rolling_release() {
+    build_last_release_image
+    build_service plain PlainService
+    kv_image=lockstep-kv:released build_service released PlainService
+    install_last_release --set application=custom,image.repository=released,image.tag=local,backups.enabled=false
+    ready kv-{0..2}
+    await kubectl wait statefulset/kv --for 'jsonpath={.status.readyReplicas}=3'
+    measure upgrade_and_wait 3 --set security=partial
+    measure upgrade_and_wait 3 --set 'image.repository=plain,config.admin\.plaintext=true'
+    move_to_full_security 3
 }
 
 delete_two_pods() {
@@ -177,7 +204,7 @@ step_rolling_mistakes() {
 # Halts the state machine on every pod, and rolls out the fix.
 step_rolling_halted() {
     build_service plain PlainService
-    install_rolling --set application=custom,image.repository=plain,password.generate=false \
+    install_rolling --set application=custom,image.repository=plain \
         --set-json 'env=[{"name": "FAILING_COMMAND", "value": "poison 1"}]'
     start_writer
     check_writes 3

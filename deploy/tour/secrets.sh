@@ -13,8 +13,7 @@ redis_accepts() {
 
 # Arguments: POD TOKEN. Only an authenticated request gets as far as the check of its content type.
 admin_accepts() {
-    [ "$(curl -s -o /dev/null -w '%{http_code}' -X POST -H "Authorization: Bearer $2" \
-        "http://$(address "$1"):8080/v1/drain")" = 415 ]
+    [ "$(admin "$1" /v1/drain -o /dev/null -w '%{http_code}' -X POST -H "Authorization: Bearer $2")" = 415 ]
 }
 
 # Arguments: POD PASSWORD TOKEN

@@ -6,10 +6,11 @@ step_shards() {
     build_service sharded ShardedService /opt/lockstep /usr/local/bin
     uninstall
     helm install kv "$chart" -f deploy/tour/values.yaml --set application=custom,image.repository=sharded \
-        --set shards.enabled=true,password.generate=false,backups.interval=20s >/dev/null
+        --set shards.enabled=true,backups.interval=20s >/dev/null
     ready kv-{0..2}
     start_writer
     expect_shards_on kv-{0..2}
+    expect_full_security
     check_writes 3
 }
 
@@ -86,6 +87,14 @@ step_shards_shrink() {
     expect_shards_on kv-{0..2}
     lockstep status --wait
     check_writes 3
+}
+
+# Installs the service without TLS, and secures it.
+step_shards_security() {
+    uninstall
+    helm install kv "$chart" -f deploy/tour/values.yaml --set application=custom,image.repository=sharded \
+        --set 'shards.enabled=true,security=partial,config.admin\.plaintext=true' --wait >/dev/null
+    move_to_full_security 3
 }
 
 # Upgrades while a pod is down.

@@ -49,6 +49,29 @@ address() {
     kubectl get pod "$1" -o 'jsonpath={.status.podIP}'
 }
 
+# Asks a pod's admin port, and verifies its certificate if it has one. Arguments: POD PATH [CURL_OPTION...]
+admin() {
+    local certificates
+    certificates=$(mounted https)
+    curl -s --resolve "$1:8080:$(address "$1")" --cacert <(secret "${certificates:-none}" 'ca\.crt') "${@:3}" \
+        "http${certificates:+s}://$1:8080$2"
+}
+
+# Every port of the first pod has a certificate of the release's CA, and refuses a client without credentials.
+expect_full_security() {
+    local pod=$release-0 port
+    secret "$(mounted https)" 'ca\.crt' >"$ca"
+    for port in $(kubectl get pod "$pod" -o 'jsonpath={..ports[?(@.name!="client")].containerPort}'); do
+        [[ $(openssl s_client -connect "$(address "$pod"):$port" -CAfile "$ca" -verify_hostname "$pod" </dev/null 2>&1 | tr -d '\0') == \
+            *"Verification: OK"*"Cipher is TLS"* ]] || fail "port $port has no valid certificate"
+    done
+    [[ $(admin "$pod" /metrics) == *lockstep_* ]] || fail "the metrics need credentials"
+    [ "$(admin "$pod" /v1/drain -o /dev/null -w '%{http_code}' -X POST)" = 401 ] || fail "a change needs no token"
+    [ -z "$(mounted redis)" ] ||
+        [[ $(env -u REDISCLI_AUTH redis-cli --tls --cacert "$ca" -h "$(address "$pod")" get a) == NOAUTH* ]] ||
+        fail "a client needs no password"
+}
+
 # Arguments: POD TEXT
 logs_have() {
     [[ $(kubectl logs "$1") == *"$2"* ]]
@@ -86,18 +109,22 @@ uninstall() {
     rm -rf "$ledger" "$stale" "$refused" "$STATE/tls"
 } >/dev/null
 
-# Creates the Secret nodes-tls. Arguments: FILE=SUBJECT_ALTERNATIVE_NAMES...
+# Arguments: SECRET FILE=SUBJECT_ALTERNATIVE_NAMES...
 issue_certificates() (
     mkdir -m 700 "$STATE/tls" && cd "$STATE/tls"
     request=(openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 90)
     "${request[@]}" -subj /CN=ca -keyout ca.key -out ca.crt 2>/dev/null
-    for entry; do
+    for entry in "${@:2}"; do
         "${request[@]}" -subj /CN=node -CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE \
             -addext "subjectAltName=${entry#*=}" -keyout "${entry%=*}.key" -out "${entry%=*}.crt" 2>/dev/null
     done
     rm ca.key
-    kubectl create secret generic nodes-tls --from-file .
+    kubectl create secret generic "$1" --from-file .
 )
+
+issue_for_all_ports() {
+    issue_certificates kv-certificates "tls=$(printf 'DNS:%s,' kv-{0..2}{,.kv-peers})DNS:kv"
+}
 
 kill_leader() {
     local leader container restarts status='.status.containerStatuses[0]'
@@ -158,7 +185,7 @@ build_service() {
     "${JAVA_HOME:+$JAVA_HOME/bin/}javac" -cp "$context/*:examples/kv/target/lib/*" -d "$context" deploy/tour/*.java
     cat >"$context/Dockerfile" <<END
 FROM base
-$(for directory in /opt/kv "${@:3}"; do echo "COPY --from=lockstep-kv:local $directory $directory"; done)
+$(for directory in /opt/kv "${@:3}"; do echo "COPY --from=${kv_image:-lockstep-kv:local} $directory $directory"; done)
 COPY --chown=0:10001 . /opt/service
 ENTRYPOINT ["java", "-Dsun.net.inetaddr.ttl=1", "-cp", "/opt/service:/opt/service/*:/opt/kv/*:/opt/kv/lib/*", "$2"]
 END
@@ -176,19 +203,18 @@ step_image() {
     docker save pause:local lockstep-kv:local lockstep-kv:next | ctr -n k8s.io images import -
 }
 
-# Installs three nodes with TLS from a Secret, and a generated password.
+# Installs three nodes with the generated certificate and password.
 step_install() {
     local log
     uninstall
-    issue_certificates tls=DNS:kv-0,DNS:kv-1,DNS:kv-2,DNS:kv-3,DNS:kv-4
-    helm install kv $chart -f deploy/tour/values.yaml --set tls.existingSecret=nodes-tls,backups.enabled=false
+    helm install kv $chart -f deploy/tour/values.yaml --set backups.enabled=false
     ready kv-{0..2}
     start_writer
     lockstep status --wait
     log=$(kubectl logs kv-0)
-    grep 'listening on .*TLS' <<<"$log" || fail "kv-0 does not use TLS"
     ! grep -E '^WARNING|\[(warning|error) *\]' <<<"$log" || fail "the JVM warns"
-    [[ $(unset REDISCLI_AUTH && redis "$service" get a) == NOAUTH* ]] || fail "a client needs no password"
+    expect_full_security
+    ! kubectl exec kv-0 -- sh -c 'ls /etc/lockstep*/ca.key' 2>/dev/null || fail "a pod can read the key of the CA"
     check_writes 3
 }
 
@@ -212,7 +238,7 @@ step_drain() {
 # Rotates the password and the admin token without a restart, and without a refused connection.
 step_rotate() {
     start_writer
-    upgrade --set admin.existingSecret=kv-admin,password.generate=false,password.existingSecret=kv-password
+    upgrade --set admin.existingSecret=kv-admin,password.existingSecret=kv-password
     rotate_secrets
     check_writes 3
 }
@@ -324,8 +350,12 @@ step_mistakes() {
 # Applies the output of 'helm template' three times, as Argo CD does. The writer keeps the first generated password,
 # also through a restart of all pods.
 step_resync() {
-    sync() { helm template kv $chart -f deploy/tour/values.yaml | kubectl apply -f - >/dev/null; }
+    sync() {
+        helm template kv $chart -f deploy/tour/values.yaml --set security=full,tls.existingSecret=kv-certificates \
+            --set admin.tlsSecret=kv-certificates,service.tlsSecret=kv-certificates | kubectl apply -f - >/dev/null
+    }
     uninstall
+    issue_for_all_ports
     sync
     ready kv-{0..2}
     start_writer
@@ -342,27 +372,31 @@ step_resync() {
     check_writes 3
 }
 
-# Installs the last release's chart and image. Arguments: HELM_OPTION...
-install_last_release() {
-    local old=$STATE/last-release
-    uninstall
-    DOCKER_BUILDKIT=0 docker build -q --network host --build-arg BASE=base -t lockstep-kv:released "$old/examples/kv"
+build_last_release_image() {
+    DOCKER_BUILDKIT=0 docker build -q --network host --build-arg BASE=base -t lockstep-kv:released "$STATE/last-release/examples/kv"
     docker save lockstep-kv:released | ctr -n k8s.io images import -
-    helm install "$release" "$old/$chart" -f deploy/tour/values.yaml --set image.tag=released "$@" >/dev/null
 }
 
-# Moves the last release to this chart, which refuses that while a pod is down, and then to this image. Rolls a bad
-# image back, rotates the secrets, and returns to the old image.
+# Installs the last release's chart and image. Arguments: HELM_OPTION...
+install_last_release() {
+    uninstall
+    build_last_release_image
+    helm install "$release" "$STATE/last-release/$chart" -f deploy/tour/values.yaml --set image.tag=released "$@" >/dev/null
+}
+
+# Moves the last release to this chart, which refuses that without a choice of security or while a pod is down, and then
+# to this image. Rolls a bad image back, rotates the secrets, returns to the old image, and moves to full security.
 step_release() {
-    install_last_release
+    install_last_release --set password.generate=true
     ready kv-{0..2}
     kubectl cordon tour
     kubectl delete pod kv-0
     await kubectl wait statefulset/kv --for 'jsonpath={.status.readyReplicas}=2'
-    [[ $(upgrade 2>&1) == *"once all pods are ready"* ]] || fail "pods without a hook may stop"
+    [[ $(upgrade 2>&1) == *security=partial*security=full* ]] || fail "the chart has chosen the security"
+    [[ $(upgrade --set security=partial 2>&1) == *"once all pods are ready"* ]] || fail "pods without a hook may stop"
     kubectl uncordon tour
     await kubectl wait statefulset/kv --for 'jsonpath={.status.readyReplicas}=3'
-    measure upgrade_and_wait 3
+    measure upgrade_and_wait 3 --set security=partial
     expect_on_all_pods '.spec.containers[0].lifecycle.preStop.httpGet.port' admin
     measure roll_back_a_bad_image 3 released
     measure upgrade_image 3 local
@@ -371,6 +405,8 @@ step_release() {
     rotate_secrets
     upgrade_image released
     check_writes 3
+    measure upgrade_image 3 local
+    move_to_full_security 3
 }
 
 # Runs two nodes and a witness, with a certificate each, through a killed leader, writes while one node is down, a
@@ -378,7 +414,7 @@ step_release() {
 step_witness() {
     release=pair
     uninstall
-    issue_certificates pair-0=DNS:pair-0 pair-1=DNS:pair-1 pair-witness-0=DNS:pair-witness-0
+    issue_certificates nodes-tls pair-0=DNS:pair-0 pair-1=DNS:pair-1 pair-witness-0=DNS:pair-witness-0
     helm install pair $chart -f deploy/tour/values.yaml \
         --set replicas=2,witness.enabled=true,tls.existingSecret=nodes-tls,tls.perNode=true >/dev/null
     ready pair-{0,1,witness-0}
@@ -422,6 +458,8 @@ apply_manifest() {
 step_manifest() {
     uninstall
     kubectl create secret generic kv-admin --from-literal "token=$(openssl rand -hex 32)"
+    kubectl create secret generic kv-password --from-literal "password=$(openssl rand -hex 32)"
+    issue_for_all_ports
     apply_manifest kv.yaml
     ready kv-{0..2}
     start_writer

@@ -7,9 +7,21 @@ ledger=$STATE/acknowledged
 stale=$STATE/stale-reads
 refused=$STATE/refused
 writing=$STATE/writing
+ca=$STATE/ca.crt
+tls=()
 
+# While $either is set, some pods may have TLS and others not.
 redis() {
-    timeout "${limit:-3}" redis-cli -h "$@" 2>&1
+    if [ -n "${either:-}" ]; then
+        timeout "${limit:-3}" redis-cli -h "$@" 2>/dev/null && return
+        local tls=(--tls --cacert "$ca")
+    fi
+    timeout "${limit:-3}" redis-cli "${tls[@]}" -h "$@" 2>&1
+}
+
+# Prints the Secret of one of the nodes' volumes, or nothing.
+mounted() {
+    kubectl get statefulset "$release" -o "jsonpath={..volumes[?(@.name=='$1')].secret.secretName}"
 }
 
 # Each command has a new connection, so the read often reaches another pod than the write.
@@ -41,11 +53,20 @@ use_password() {
     echo "$1" >"$STATE/next-password" && mv "$STATE"/{next,client}-password
 }
 
+use_tls_of_release() {
+    tls=()
+    if [ -n "$(mounted redis)" ]; then
+        secret "$(mounted redis)" 'ca\.crt' >"$ca"
+        tls=(--tls --cacert "$ca")
+    fi
+}
+
 start_writer() {
     rm -f "$STATE/client-password"
     service=$(kubectl get service "$release" -o 'jsonpath={.spec.clusterIP}')
     REDISCLI_AUTH=$(secret "$release-password" password)
-    if [ -n "$REDISCLI_AUTH" ]; then export REDISCLI_AUTH; else unset REDISCLI_AUTH; fi
+    if [ -n "$(mounted password)" ]; then export REDISCLI_AUTH; else unset REDISCLI_AUTH; fi
+    use_tls_of_release
     touch "$ledger" "$writing"
     earlier=$(wc -l <"$ledger")
     write_and_read &

@@ -13,7 +13,7 @@ cluster: "" # default: as installed, at first the objects' name
 founders: [] # default: as installed, at first all nodes
 join: false # nodes that are not founders join by themselves, so raising replicas grows the cluster
 removedMembers: [] # the nodes that an upgrade may stop, after retire.sh
-removedSecurity: [] # what an upgrade may turn off: password, tls or service.tlsSecret
+removedSecurity: [] # what an upgrade may turn off: full, password, tls, service.tlsSecret or admin.tlsSecret
 config: {} # further configuration keys, such as election-timeout: 2s
 shards: # for a custom application that runs a shard set
   enabled: false # configures the port for calls by key, and refuses to stop a node before retire.sh has moved its shards
@@ -50,7 +50,10 @@ witness: # the pod NAME-witness-0, in a StatefulSet of its own
   nodeSelector: {}
   tolerations: []
 
-tls: # between nodes; either source turns it on
+# full: TLS and authentication on every port, with generated secrets unless the values below name others.
+# partial: only what the values below name. Default: full; an older release and `helm template` must choose.
+security: ""
+tls: # between nodes
   existingSecret: "" # ca.crt, tls.key, and a tls.crt with the name DNS:NODE for every node
   perNode: false # the Secret has NODE.crt and NODE.key instead
   migration: "" # dial-plaintext, then dial-tls: the two upgrades that turn TLS on in a running cluster
@@ -60,8 +63,9 @@ tls: # between nodes; either source turns it on
 admin:
   port: 8080
   existingSecret: "" # with the key token; default: generates NAME-admin
-password: # of Redis clients
-  generate: false # generates NAME-password
+  tlsSecret: "" # ca.crt, tls.key, and a tls.crt with the names NODE and NODE.STATEFULSET-peers for every node
+password: # of Redis clients, or of the shards' port
+  generate: false # generates NAME-password even with partial security
   existingSecret: "" # with the key password
 service:
   type: ClusterIP

@@ -24,6 +24,7 @@
       {{- end }}
     {{- end }}
     {{- include "lockstep.checkTlsStep" $ }}
+    {{- if include "lockstep.adminTlsSecret" $ }}{{ include "lockstep.checkAdminTlsStep" $ }}{{ end }}
   {{- end }}
   {{- if and $installed.nodes (not $installed.restoring) }}
     {{- range splitList "," $installed.nodes }}
@@ -56,8 +57,9 @@
 {{- $allowed := concat (include "lockstep.security" . | splitList ",") (default list $v.removedSecurity) }}
 {{- range print (default "" $installed.security) "," (include "lockstep.adoptedSecurity" .) | splitList "," | compact }}
   {{- if not (has . $allowed) }}
-    {{- fail (printf (cat "These values turn off %s, which protects the installed cluster. Set it as before, or upgrade"
-          "with --reset-then-reuse-values. To turn it off, list it in removedSecurity.") .) }}
+    {{- fail (printf (cat "These values turn off or replace %s, which protects the installed cluster. Set it as before, or"
+          "upgrade with --reset-then-reuse-values. If you intend that, list %s in removedSecurity.")
+          (replace "full" "security=full" .) .) }}
   {{- end }}
 {{- end }}
 {{- end }}
@@ -100,8 +102,9 @@ no pod, so the image must stay. If no pod is ready, there is no quorum to lose, 
 {{- range $environments }}
   {{- $from := .LOCKSTEP_TLS_MIGRATION | default (empty .LOCKSTEP_TLS_CERTIFICATE | ternary "none" "tls") }}
   {{- if not (has (sub (get $steps $to) (get $steps $from) | int) (list -1 0 1)) }}
-    {{- fail (cat "Nodes with and without TLS refuse each other. Upgrade with tls.migration=dial-plaintext, then with"
-          "dial-tls, and then without it. Roll out each upgrade to all pods before the next. Or:"
+    {{- fail (cat "Nodes with and without TLS refuse each other. Upgrade with security=partial and"
+          "tls.migration=dial-plaintext, then with dial-tls, and then without the migration. Roll out each upgrade to all"
+          "pods before the next; see \"Move to full security\" in deploy/README.md. Or:"
           (include "lockstep.stopFirst" $)) }}
   {{- else if and (eq $from "tls") (eq $to "dial-tls") (not (has "tls" (default list $.Values.removedSecurity))) }}
     {{- fail "tls.migration opens the peer port to plaintext again. Remove it, or list tls in removedSecurity." }}

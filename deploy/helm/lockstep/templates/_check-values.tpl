@@ -25,8 +25,8 @@
   {{- fail "tls.certManager.issuerRef needs a name, and excludes tls.existingSecret and tls.perNode." }}
 {{- else if and $v.tls.perNode (not $v.tls.existingSecret) }}
   {{- fail "tls.perNode needs tls.existingSecret." }}
-{{- else if and $v.tls.migration (not (include "lockstep.tlsSecret" .)) }}
-  {{- fail "tls.migration needs tls.existingSecret or tls.certManager.issuerRef." }}
+{{- else if and $v.tls.migration (include "lockstep.full" .) }}
+  {{- fail "tls.migration accepts plaintext, so it needs security=partial. Set security=full when you remove it." }}
 {{- end }}
 {{- $requiresTls := and (include "lockstep.tlsSecret" .) (not $v.tls.migration) }}
 {{- if not (or $requiresTls $v.networkPolicy.enabled $v.networkPolicy.allowOpenPeerPort) }}
@@ -48,8 +48,8 @@
 {{- end }}
 
 {{- if eq $v.application "custom" }}
-  {{- if or $password $v.service.tlsSecret }}
-    {{- fail "password and service.tlsSecret protect only the KV server. Configure your service with env and volumes." }}
+  {{- if or (and $password (not (include "lockstep.protectsShards" .))) $v.service.tlsSecret }}
+    {{- fail "password and service.tlsSecret do not protect your service's own port. Configure it with env and volumes." }}
   {{- else if and $v.witness.enabled (not $v.witness.image) }}
     {{- fail "Your service cannot run as the witness. Set witness.image to an image of the KV server." }}
   {{- end }}
@@ -74,7 +74,7 @@
 {{- end }}
 {{- $managed := print "^(node|cluster|peers|founders|witnesses|data|storagedirectory|backup(directory|interval|keep)"
       "|(transport)?plaintext|transportbindaddress|(redis)?tls(certificate|key|trusted)|tlsmigration|(redis|http)port"
-      "|requirepass(file)?|admin(listen|advertise|token|tokenfile)"
+      "|redisunprotected|requirepass(file)?|admin(listen|advertise|token|tokenfile|tls(certificate|key|trusted))"
       (and (include "lockstep.shardsPort" .) "|clientserver(listen|advertise)") (empty $v.join | ternary "" "|join") ")$" }}
 {{- range include "lockstep.ownKeys" . | splitList "," }}
   {{- $key := regexReplaceAll "[._-]" (lower .) "" | trimPrefix "lockstep" }}
@@ -82,8 +82,8 @@
     {{- /* Spring Boot services set this before the chart had the value join, and it says the same. */}}
   {{- else if regexMatch $managed $key }}
     {{- fail (printf "config and env cannot set %s, which the chart derives from other values. See its README." .) }}
-  {{- else if hasPrefix "admintls" $key }}
-    {{- fail (printf "The chart does not support %s: its probes and advertised addresses use HTTP." .) }}
+  {{- else if and (hasPrefix "admintls" $key) (not (include "lockstep.adminTlsSecret" $)) }}
+    {{- fail (printf "%s needs security=full or admin.tlsSecret." .) }}
   {{- end }}
 {{- end }}
 {{- end }}

@@ -77,27 +77,7 @@ matchLabels:
 {{ (.Values.rollingUpdate).maxWaitSeconds | default 900 | int }}
 {{- end }}
 
-{{/* The next three are empty if the feature is off. */}}
+{{/* Empty without shards. */}}
 {{- define "lockstep.shardsPort" -}}
 {{ with .Values.shards }}{{ if .enabled }}{{ default 7200 .port }}{{ end }}{{ end }}
-{{- end }}
-
-{{- define "lockstep.tlsSecret" -}}
-{{ with .Values.tls }}{{ if .certManager.issuerRef }}{{ include "lockstep.baseName" $ }}-tls
-{{- else }}{{ .existingSecret }}{{ end }}{{ end }}
-{{- end }}
-
-{{- define "lockstep.passwordSecret" -}}
-{{ with .Values.password }}{{ if .generate }}{{ include "lockstep.baseName" $ }}-password
-{{- else }}{{ .existingSecret }}{{ end }}{{ end }}
-{{- end }}
-
-{{/* What protects the data after this upgrade, separated by commas. Helm keeps the variables that it did not set. */}}
-{{- define "lockstep.security" -}}
-{{- $kept := list }}
-{{- if lookup "apps/v1" "StatefulSet" .Release.Namespace (include "lockstep.baseName" .) }}
-  {{- $kept = include "lockstep.adoptedSecurity" . | splitList "," }}
-{{- end -}}
-{{ list (and (include "lockstep.passwordSecret" .) "password") (and (include "lockstep.tlsSecret" .) "tls")
-     (and .Values.service.tlsSecret "service.tlsSecret") | concat $kept | compact | uniq | join "," }}
 {{- end }}

@@ -46,7 +46,14 @@ containers:
 volumes:
   {{- range $name, $secret := .secrets }}{{ if $secret }}
   - name: {{ $name }}
+    {{- if and (eq $secret (include "lockstep.generatedCertificates" $)) (not (and (eq $name "tls") $v.tls.perNode)) }}
+    secret:
+      secretName: {{ quote $secret }}
+      defaultMode: 0440
+      items: [{key: ca.crt, path: ca.crt}, {key: tls.crt, path: tls.crt}, {key: tls.key, path: tls.key}]
+    {{- else }}
     secret: {secretName: {{ quote $secret }}, defaultMode: 0440}
+    {{- end }}
   {{- end }}{{ end }}
   - name: tmp
     emptyDir: {}
@@ -78,6 +85,7 @@ command:
 {{- end }}
 
 {{- define "lockstep.server" -}}
+{{- $admin := empty .secrets.https | ternary "port: admin" "port: admin, scheme: HTTPS" -}}
 env: {{- include "lockstep.environment" . | nindent 2 }}
 {{- range $field, $value := pick .own "command" "args" "envFrom" }}{{ if $value }}
 {{ $field }}: {{- toYaml $value | nindent 2 }}
@@ -93,20 +101,20 @@ ports:
   - {name: admin, containerPort: {{ .Values.admin.port }}}
 lifecycle:
   preStop: # the node serves and votes until the quorum can spare it
-    httpGet: {path: "/pre-stop?timeoutSeconds={{ include "lockstep.maxWaitSeconds" . }}", port: admin}
+    httpGet: {path: "/pre-stop?timeoutSeconds={{ include "lockstep.maxWaitSeconds" . }}", {{ $admin }}}
 startupProbe: # the port opens after log recovery; allow ten minutes
-  httpGet: {path: /live, port: admin}
+  httpGet: {path: /live, {{ $admin }}}
   periodSeconds: 2
   timeoutSeconds: 2
   failureThreshold: 300
 livenessProbe:
-  httpGet: {path: /live, port: admin}
+  httpGet: {path: /live, {{ $admin }}}
   periodSeconds: 10
   timeoutSeconds: 5
   failureThreshold: 6
   terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }} # limits the hook, which also runs before this restart
 readinessProbe: # an election does not take the pods out of service
-  httpGet: {path: /ready, port: admin}
+  httpGet: {path: /ready, {{ $admin }}}
   periodSeconds: 2
   timeoutSeconds: 2
   failureThreshold: 4

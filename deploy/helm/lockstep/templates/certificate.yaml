@@ -7,7 +7,7 @@ metadata:
 spec:
   secretName: {{ include "lockstep.tlsSecret" . }}
   commonName: {{ include "lockstep.baseName" . }}-0
-  dnsNames: [{{ include "lockstep.nodes" . }}]
+  dnsNames: [{{ include (include "lockstep.full" . | empty | ternary "lockstep.nodes" "lockstep.certificateNames") . }}]
   duration: {{ .Values.tls.certManager.duration }}
   usages: [digital signature, server auth, client auth]
   privateKey: {algorithm: ECDSA, size: 256, encoding: PKCS8, rotationPolicy: Always}

@@ -9,6 +9,12 @@ spec:
   podMetricsEndpoints:
     - port: admin
       path: /metrics
+      {{- with include "lockstep.adminTlsSecret" . }}
+      scheme: https
+      tlsConfig: # all pods share a certificate, which names no IP address
+        serverName: {{ include "lockstep.baseName" $ }}-0
+        ca: {secret: {name: {{ quote . }}, key: ca.crt}}
+      {{- end }}
       interval: {{ .Values.podMonitor.interval }}
       relabelings:
         - {action: replace, targetLabel: job, replacement: {{ .Release.Namespace }}/{{ include "lockstep.baseName" . }}}

@@ -1,6 +1,8 @@
 {{- $generated := dict }}
 {{- if not .Values.admin.existingSecret }}{{ $_ := set $generated "admin" "token" }}{{ end }}
-{{- if .Values.password.generate }}{{ $_ := set $generated "password" "password" }}{{ end }}
+{{- if and (include "lockstep.passwordSecret" .) (not .Values.password.existingSecret) }}
+  {{- $_ := set $generated "password" "password" }}
+{{- end }}
 {{- range $suffix, $key := $generated }}
 {{- $name := print (include "lockstep.baseName" $) "-" $suffix }}
 {{- $data := lookup "v1" "Secret" $.Release.Namespace $name | dig "data" dict }}

@@ -1,5 +1,6 @@
 {{- $v := .Values }}
 {{- include "lockstep.checkValues" . }}
+{{- include "lockstep.checkSecurity" . }}
 {{- include "lockstep.checkUpgrade" . }}
 {{- range $name := include "lockstep.statefulSets" . | splitList " " }}
 {{- $witness := ne $name (include "lockstep.baseName" $) }}
@@ -9,10 +10,11 @@
 {{- $claims := dict "data" $own.storage }}
 {{- $secrets := dict "token" ($v.admin.existingSecret | default (print (include "lockstep.baseName" $) "-admin")) }}
 {{- $_ := set $secrets "tls" (include "lockstep.tlsSecret" $) }}
+{{- $_ = set $secrets "https" (include "lockstep.adminTlsSecret" $) }}
 {{- if not $witness }}
   {{- if $v.backups.enabled }}{{ $_ = set $claims "backups" $v.backups }}{{ end }}
-  {{- $_ = set $secrets "password" (include "lockstep.passwordSecret" $) }}
-  {{- $_ = set $secrets "redis" $v.service.tlsSecret }}
+  {{- if eq $v.application "kv" }}{{ $_ = set $secrets "password" (include "lockstep.passwordSecret" $) }}{{ end }}
+  {{- $_ = set $secrets "redis" (include "lockstep.redisTlsSecret" $) }}
 {{- end }}
 {{- $label := print "lockstep-" $name }}
 {{- if $v.restore.enabled }}

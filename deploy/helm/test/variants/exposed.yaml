@@ -1,5 +1,5 @@
 tls: {existingSecret: nodes, perNode: true}
-admin: {existingSecret: operators}
+admin: {existingSecret: operators, tlsSecret: admin}
 password: {existingSecret: clients}
 service: {type: LoadBalancer, tlsSecret: redis, annotations: {example.org/internal: "true"}}
 networkPolicy:

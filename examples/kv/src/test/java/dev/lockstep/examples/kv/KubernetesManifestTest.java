@@ -76,6 +76,30 @@ class KubernetesManifestTest {
     }
 
     @Test
+    void everyPortHasTlsAndCredentialsFromASecret() throws IOException {
+        Object pod = get(document(MANIFEST, "StatefulSet"), "spec.template.spec");
+        Object container = get(pod, "containers.kv");
+        Map<String, String> variables = environment(container, "kv-0");
+        Map.of(
+                        "LOCKSTEP_TLS_KEY", "tls",
+                        "LOCKSTEP_ADMIN_TLS_KEY", "https",
+                        "LOCKSTEP_REDIS_TLS_KEY", "redis",
+                        "LOCKSTEP_ADMIN_TOKEN_FILE", "token",
+                        "LOCKSTEP_REQUIREPASS_FILE", "password")
+                .forEach(
+                        (variable, volume) -> {
+                            Object path = get(container, "volumeMounts." + volume + ".mountPath");
+                            assertThat(variables.get(variable)).startsWith(path + "/");
+                            assertThat(get(pod, "volumes." + volume + ".secret")).isNotNull();
+                        });
+        assertThat(variables.keySet()).noneMatch(name -> name.matches(".*(PLAINTEXT|UNPROTECTED)"));
+        for (String caller :
+                List.of("lifecycle.preStop", "startupProbe", "livenessProbe", "readinessProbe")) {
+            assertThat(get(container, caller + ".httpGet.scheme")).as(caller).isEqualTo("HTTPS");
+        }
+    }
+
+    @Test
     void restorePodsUseTheServersVolumesAndUser() throws IOException {
         Object servers = document(MANIFEST, "StatefulSet");
         Object restore = document(RESTORE, "StatefulSet");
@@ -162,7 +186,7 @@ class KubernetesManifestTest {
             assertThat(option(line, "--http-port")).isEqualTo(adminPort);
             assertThat(variables)
                     .containsEntry(
-                            "LOCKSTEP_ADMIN_ADVERTISE", "http://" + pod.host() + ":" + adminPort);
+                            "LOCKSTEP_ADMIN_ADVERTISE", "https://" + pod.host() + ":" + adminPort);
             assertThat(unknown(variables, line)).isEmpty();
         }
     }

@@ -52,6 +52,13 @@ class SystemdUnitTest {
                 .startsWith(unit.getProperty("ReadWritePaths") + "/");
     }
 
+    @Test
+    void portsBeyondLoopbackHaveTlsAndCredentials() throws IOException {
+        assertThat(load(UNIT.resolveSibling("kv.properties")))
+                .containsKeys("tls.certificate", "admin.tls.certificate", "admin.token-file")
+                .doesNotContainKeys("bind", "transport.plaintext", "admin.plaintext");
+    }
+
     private static Properties load(Path file) throws IOException {
         Properties properties = new Properties();
         properties.load(new StringReader(Files.readString(file)));
