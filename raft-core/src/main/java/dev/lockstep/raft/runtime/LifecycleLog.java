@@ -68,8 +68,10 @@ public final class LifecycleLog {
                             .filter(Objects::nonNull)
                             .map(directory -> LogText.escape(directory.toAbsolutePath()))
                             .collect(Collectors.joining(" and "));
-        } catch (IOException | RuntimeException | LinkageError e) {
+        } catch (IOException | RuntimeException e) {
             LOG.debug("The store's volumes are unknown", e);
+        } catch (LinkageError e) {
+            LOG.error("The store cannot list its volumes; check the class path", e);
         }
         return directories.isEmpty()
                 ? "storage " + store.getClass().getName()

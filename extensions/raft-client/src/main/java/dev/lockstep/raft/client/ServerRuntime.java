@@ -12,6 +12,7 @@ import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.runtime.group.SessionRelay;
 import dev.lockstep.raft.runtime.request.DirectCalls;
 import dev.lockstep.raft.transport.netty.platform.BoundedAllocator;
+import dev.lockstep.raft.transport.netty.platform.Dependencies;
 import dev.lockstep.raft.transport.netty.platform.LogThrottle;
 import dev.lockstep.raft.transport.netty.platform.SocketBackend;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
@@ -230,6 +231,9 @@ final class ServerRuntime {
 
     /** Logs a message that may quote a client. */
     void warn(String message, @Nullable Throwable cause) {
+        if (cause != null && Dependencies.logIfIncompatible(LOG, cause)) {
+            return;
+        }
         String text = LogText.escape(message);
         Throwable shown = cause == null ? null : LogText.escapeMessages(cause);
         if (warnings.tryAcquire()) {

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.transport.netty.platform;
 
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.transport.netty.codec.Frame;
 import dev.lockstep.raft.transport.netty.codec.FrameDecoder;
@@ -11,6 +12,7 @@ import java.net.URL;
 import java.net.URLConnection;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
@@ -18,6 +20,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * Checks the Netty and protobuf libraries that the application supplies, so that an unusable one
@@ -38,6 +41,15 @@ public final class Dependencies {
                     "netty-resolver", "io.netty.resolver.AddressResolver",
                     "netty-transport", "io.netty.channel.Channel",
                     "netty-handler", "io.netty.handler.ssl.SslProvider");
+
+    private static final Map<String, String> HTTP =
+            Map.of(
+                    "netty-codec", "io.netty.handler.codec.DecoderException",
+                    "netty-codec-base", "io.netty.handler.codec.DecoderException",
+                    "netty-codec-http", "io.netty.handler.codec.http.HttpRequest");
+
+    /** Causes may form a cycle. */
+    private static final int MAX_CAUSES = 64;
 
     private Dependencies() {}
 
@@ -139,6 +151,45 @@ public final class Dependencies {
                         + "."
                         + NETTY_REMEDY,
                 cause);
+    }
+
+    public static IOException incompatibleHttpCodec(LinkageError cause) {
+        Map<String, String> versions = new TreeMap<>();
+        for (Map<String, String> artifacts : List.of(NETTY, HTTP)) {
+            artifacts.forEach(
+                    (artifact, className) ->
+                            versions.compute(
+                                    artifact, (key, none) -> nettyVersion(key, className)));
+        }
+        return new IOException(
+                "The admin endpoint cannot start because Netty's HTTP codec does not work with the"
+                        + " rest of Netty "
+                        + versions
+                        + ": "
+                        + cause
+                        + "."
+                        + NETTY_REMEDY,
+                cause);
+    }
+
+    /**
+     * Logs a connection's failure as an error if a {@link LinkageError} caused it. The other end is
+     * then not at fault, and every later connection may fail in the same way.
+     *
+     * @return whether it was logged
+     */
+    public static boolean logIfIncompatible(Logger log, Throwable failure) {
+        Throwable cause = failure;
+        for (int i = 0; cause != null && i < MAX_CAUSES; i++, cause = cause.getCause()) {
+            if (cause instanceof LinkageError) {
+                log.error(
+                        "A library is incomplete or incompatible; check the class path. If it is"
+                                + " Netty, import io.netty:netty-bom",
+                        LogText.escapeMessages(failure));
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Returns whether the epoll artifacts, which share Netty's internals, match its version. */

@@ -66,8 +66,12 @@ public final class SocketBackend {
     private static boolean isEpollUsable() {
         try {
             return Dependencies.epollMatches() && Epoll.isAvailable();
+        } catch (NoClassDefFoundError absent) {
+            return false; // the epoll artifacts are optional
         } catch (LinkageError e) {
-            TransportLog.LOG.debug("epoll cannot be loaded; using NIO", e);
+            TransportLog.LOG.error(
+                    "epoll is incompatible with the rest of Netty, so NIO is used. Import io.netty:netty-bom",
+                    e);
             return false;
         }
     }
