@@ -14,7 +14,29 @@ public final class LogText {
      */
     private static final int MAX_THROWABLES = 64;
 
+    /** Several lines of a terminal, and more than any message about a valid input. */
+    private static final int MAX_MESSAGE_CHARS = 1000;
+
     private LogText() {}
+
+    /**
+     * Returns an object's text, without its middle if it has over 1,000 characters. A message that
+     * quotes a huge input thus keeps its subject and its remedy.
+     *
+     * @since 0.11
+     */
+    public static String abbreviate(@Nullable Object value) {
+        String text = String.valueOf(value);
+        if (text.length() <= MAX_MESSAGE_CHARS) {
+            return text;
+        }
+        int kept = MAX_MESSAGE_CHARS / 4;
+        return text.substring(0, kept)
+                + "... ("
+                + (text.length() - 2 * kept)
+                + " more characters) ..."
+                + text.substring(text.length() - kept);
+    }
 
     /**
      * Returns an object's text, with control, format and line separator characters written as

@@ -15,7 +15,7 @@ final class Names {
                             + " characters, has "
                             + name.length()
                             + ": '"
-                            + LogText.escape(name)
+                            + LogText.escape(LogText.abbreviate(name))
                             + "'");
         }
         for (int i = 0; i < name.length(); i++) {

@@ -25,6 +25,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The optional settings of a {@link RaftHost.Builder}, which is the only subclass. */
 public abstract class HostSettings {
+    /** Several threads for each CPU of the largest servers. */
+    private static final int MAX_THREADS = 4096;
+
+    /** The largest heap of any collector, ZGC's. */
+    private static final long MAX_MEMORY_BYTES = 16L << 40;
 
     private static final Duration MIN_STALL_TIMEOUT = Duration.ofMillis(10);
 
@@ -246,13 +251,10 @@ public abstract class HostSettings {
      * hand-off. Default: one per two CPUs, because the log, the state machines and the application
      * need the others.
      *
-     * @throws IllegalArgumentException if {@code threads} is less than 1
+     * @throws IllegalArgumentException unless {@code threads} is 1 to 4,096
      */
     public RaftHost.Builder coreThreads(int threads) {
-        if (threads < 1) {
-            throw new IllegalArgumentException("coreThreads must be at least 1: " + threads);
-        }
-        coreThreads = threads;
+        coreThreads = checkThreads("coreThreads", threads);
         return self();
     }
 
@@ -260,14 +262,19 @@ public abstract class HostSettings {
      * Sets the number of threads that run state machines. A group runs on one of them at a time,
      * and moves to another if a neighbor blocks its thread. Default: one per CPU, but at least 2.
      *
-     * @throws IllegalArgumentException if {@code threads} is less than 1
+     * @throws IllegalArgumentException unless {@code threads} is 1 to 4,096
      */
     public RaftHost.Builder applyThreads(int threads) {
-        if (threads < 1) {
-            throw new IllegalArgumentException("applyThreads must be at least 1: " + threads);
-        }
-        applyThreads = threads;
+        applyThreads = checkThreads("applyThreads", threads);
         return self();
+    }
+
+    private static int checkThreads(String option, int threads) {
+        if (threads < 1 || threads > MAX_THREADS) {
+            throw new IllegalArgumentException(
+                    option + " must be at least 1 and at most " + MAX_THREADS + ": " + threads);
+        }
+        return threads;
     }
 
     /**
@@ -275,11 +282,12 @@ public abstract class HostSettings {
      * its groups, peers and clients. The state machines' own state is not included. Default: a
      * quarter of the maximum heap.
      *
-     * @throws IllegalArgumentException if {@code bytes} is less than 1 MiB
+     * @throws IllegalArgumentException unless {@code bytes} is 1 MiB to 16 TiB
      */
     public RaftHost.Builder memoryBytes(long bytes) {
-        if (bytes < MemoryBudget.MIN_LIMIT_BYTES) {
-            throw new IllegalArgumentException("memoryBytes must be at least 1 MiB: " + bytes);
+        if (bytes < MemoryBudget.MIN_LIMIT_BYTES || bytes > MAX_MEMORY_BYTES) {
+            throw new IllegalArgumentException(
+                    "memoryBytes must be at least 1 MiB and at most 16 TiB: " + bytes);
         }
         memoryBytes = bytes;
         return self();

@@ -165,7 +165,8 @@ public final class ConfigLoader {
                 if (!key.name().equals("zone") || !variable.getValue().isEmpty()) {
                     layer.add(setting);
                 }
-            } else if (!SERVICE_LINK.matcher(name + "=" + variable.getValue()).lookingAt()) {
+            } else if (name.length() > KeyName.MAX_LENGTH
+                    || !SERVICE_LINK.matcher(name + "=" + variable.getValue()).lookingAt()) {
                 String nearest =
                         KeyName.nearest(name).replaceAll("[.-]", "_").toUpperCase(Locale.ROOT);
                 onUnknown.accept(unknown(setting, ENVIRONMENT_PREFIX + nearest));
@@ -301,6 +302,9 @@ public final class ConfigLoader {
     }
 
     private static String unknown(Setting setting, String nearest) {
+        if (setting.key().length() > KeyName.MAX_LENGTH) {
+            return "unknown key " + setting + "; no key is that long, so remove it";
+        }
         return "unknown key " + setting + "; did you mean '" + nearest + "'?";
     }
 }

@@ -21,6 +21,10 @@ record KeyName(String group, String name) {
     private static final Pattern PREFIX = Pattern.compile("(?i)^lockstep[._-]");
     private static final Pattern GROUP = Pattern.compile("(?i)groups[._-]([\\w.-]+)");
     private static final Pattern SEPARATOR = Pattern.compile("[._-]");
+
+    /** Twice the longest key, with its prefix and a group's name. It bounds the search. */
+    static final int MAX_LENGTH = 256;
+
     private static final Map<String, String> BY_FOLDED_NAME =
             Keys.ALL.stream().collect(Collectors.toUnmodifiableMap(KeyName::fold, key -> key));
 
@@ -82,6 +86,9 @@ record KeyName(String group, String name) {
     /** Lists the ways to divide a key into group and option, the longest option first. */
     private static List<Split> splits(String spelling) {
         String key = PREFIX.matcher(Values.strip(spelling)).replaceFirst("");
+        if (key.length() > MAX_LENGTH) {
+            return List.of();
+        }
         List<Split> splits = new ArrayList<>();
         Matcher group = GROUP.matcher(key);
         if (group.matches()) {

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 /** Reads plain paths and {@code file:} locations, and refuses what only resembles a path. */
 final class Locations {
     private static final Logger LOG = LoggerFactory.getLogger(Locations.class);
-    private static final Pattern FILE = Pattern.compile("(?i)file:(?://([^/]*))?(.*)");
+    private static final Pattern FILE = Pattern.compile("(?i)file:(?://([^/]*+))?(.*)");
     private static final Pattern OTHER_URL =
             Pattern.compile("(?i)(classpath\\*?|optional|configtree|jar):|[a-z][a-z\\d+.-]+:/");
 

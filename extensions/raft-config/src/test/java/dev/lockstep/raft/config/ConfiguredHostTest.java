@@ -13,6 +13,7 @@ import dev.lockstep.raft.spi.StateMachine;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -59,6 +60,28 @@ class ConfiguredHostTest {
             group.propose(Payload.wrap(new byte[99])).get();
             small.snapshotTaken.get();
             assertThat(other.snapshotTaken).isNotDone();
+        }
+    }
+
+    /** These limits allocate nothing, so the largest number is a way to turn each off. */
+    @Test
+    void limitsWithoutUpperBoundWorkAtTheLargestNumber() throws Exception {
+        Map<String, Object> largest = new HashMap<>(Map.of("memory-bytes", "16TiB"));
+        for (String key : Keys.ALL) {
+            if (key.matches(
+                    "max-(inflight|un|applying|pending|session).*|.*(cache|host-pending|kept-log)-bytes|snapshot-(bytes|entries)|compare-state-every")) {
+                largest.put(key, Integer.MAX_VALUE);
+            } else if (key.matches("storage.(log-bytes|.*second)|transport.max-queued.*")) {
+                largest.put(key, Long.MAX_VALUE);
+            }
+        }
+        assertThat(largest).hasSizeGreaterThan(20);
+        Payload command = Payload.wrap(new byte[100_000]);
+        try (RaftHost host = builder(largest).start()) {
+            RaftGroup group = host.open("echo", new Echo());
+            for (int i = 0; i < 5; i++) {
+                assertThat(group.propose(command).get()).isEqualTo(command);
+            }
         }
     }
 

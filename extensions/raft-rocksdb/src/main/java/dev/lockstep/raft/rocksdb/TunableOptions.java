@@ -1,5 +1,6 @@
 package dev.lockstep.raft.rocksdb;
 
+import dev.lockstep.raft.model.LogText;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
@@ -63,10 +64,18 @@ final class TunableOptions {
                     "target_file_size_multiplier",
                     "write_buffer_size");
 
+    /** Several times the longest value, a compression for each level. */
+    private static final int MAX_CHARS = 1000;
+
     private TunableOptions() {}
 
     /** Throws {@link IllegalArgumentException} unless the option may be set to the value. */
     static void check(String name, String value) {
+        if (name.length() > MAX_CHARS || value.length() > MAX_CHARS) {
+            throw new IllegalArgumentException(
+                    "the RocksDB option '%s' has a name or value of over %d characters"
+                            .formatted(LogText.abbreviate(name), MAX_CHARS));
+        }
         Set<String> all = new TreeSet<>(OF_DATABASE);
         all.addAll(OF_FAMILY);
         all.add(BLOCK_SIZE);

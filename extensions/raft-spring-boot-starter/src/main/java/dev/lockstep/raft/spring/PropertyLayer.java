@@ -111,7 +111,8 @@ record PropertyLayer(
             Matcher start = prefix.matcher(name);
             Matcher parts = KEY.matcher(start.lookingAt() ? name.substring(start.end()) : "");
             if (parts.matches()) {
-                String key = parts.group(1).replaceAll("\\.?\\[(.+?)]", ".$1"); // groups[a.b]
+                String key =
+                        parts.group(1).replaceAll("\\.?\\[([^\\[\\]]+)]", ".$1"); // groups[a.b]
                 int index = parts.group(2) == null ? -1 : Integer.parseInt(parts.group(2));
                 items.computeIfAbsent(key, unused -> new TreeMap<>())
                         .put(index, text(source.getProperty(name)));

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.options;
 
 import java.math.BigDecimal;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.format.DateTimeParseException;
 import java.util.List;
@@ -14,7 +15,13 @@ import java.util.regex.Pattern;
  */
 public final class OptionText {
     private static final Pattern QUANTITY = Pattern.compile("([+-]?\\d+(?:\\.\\d+)?)\\h*([a-z]*)");
-    private static final Pattern OUTER_SPACE = Pattern.compile("^[\\h\\v]+|[\\h\\v]+$");
+
+    /** The lookbehind tries each run of spaces once, instead of once per space. */
+    private static final Pattern OUTER_SPACE =
+            Pattern.compile("^[\\h\\v]+|(?<![\\h\\v])[\\h\\v]++$");
+
+    /** A long has 19 digits. Parsing a number takes quadratic time in its length. */
+    private static final int MAX_NUMBER_CHARS = 100;
 
     private OptionText() {}
 
@@ -60,6 +67,15 @@ public final class OptionText {
         return text;
     }
 
+    /** Refuses the empty path, which would mean the working directory. */
+    public static Path path(String text) {
+        if (text.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "the path is empty; write . for the working directory");
+        }
+        return Path.of(text);
+    }
+
     public static boolean bool(Object value) {
         return switch (text(value).toLowerCase(Locale.ROOT)) {
             case "true", "yes", "on", "1" -> true;
@@ -73,7 +89,7 @@ public final class OptionText {
         if (!text.matches("[+-]?\\d+")) {
             throw new IllegalArgumentException("expected an integer without unit or separators");
         }
-        return (int) exact(new BigDecimal(text), Integer.MAX_VALUE, "");
+        return (int) exact(number(text), Integer.MAX_VALUE, "");
     }
 
     public static Duration duration(Object value) {
@@ -86,7 +102,7 @@ public final class OptionText {
                 throw new IllegalArgumentException(expected, e);
             }
         }
-        BigDecimal number = new BigDecimal(quantity.group(1));
+        BigDecimal number = number(quantity.group(1));
         if (quantity.group(2).isEmpty() && number.signum() != 0) {
             throw new IllegalArgumentException("a number without a unit is ambiguous; " + expected);
         }
@@ -130,7 +146,15 @@ public final class OptionText {
                                     "the unit is ambiguous (powers of 1000 or 1024); " + expected);
                     default -> throw new IllegalArgumentException(expected);
                 };
-        return scale(new BigDecimal(quantity.group(1)), 1L << shift, max, " bytes");
+        return scale(number(quantity.group(1)), 1L << shift, max, " bytes");
+    }
+
+    private static BigDecimal number(String digits) {
+        if (digits.length() > MAX_NUMBER_CHARS) {
+            throw new IllegalArgumentException(
+                    "the value is too large or too precise; use fewer digits");
+        }
+        return new BigDecimal(digits);
     }
 
     private static long scale(BigDecimal number, long factor, long max, String unit) {

@@ -36,7 +36,7 @@ public final class TextFile {
 
     /** Reads a file like {@link #read}, and removes the final line ends. */
     public static String readSecret(Path file) throws IOException {
-        return read(file).replaceFirst("[\r\n]+\\z", "");
+        return read(file).replaceFirst("(?<![\r\n])[\r\n]++\\z", "");
     }
 
     /** Removes the mark from text that came from a file, as in {@code TOKEN=$(cat file)}. */

@@ -30,7 +30,7 @@ final class ApiException extends RuntimeException {
     }
 
     static ApiException badRequest(String message) {
-        return notDone(400, "BAD_REQUEST", message, null);
+        return notDone(400, "BAD_REQUEST", LogText.abbreviate(message), null);
     }
 
     /** Runs a parser or constructor, whose refusal of its input is the client's error. */
@@ -64,7 +64,7 @@ final class ApiException extends RuntimeException {
         if (failure instanceof OutcomeUnknown) {
             return new ApiException(504, new ApiError("OUTCOME_UNKNOWN", message, "UNKNOWN", null));
         }
-        LOG.warn("An admin request failed unexpectedly", LogText.escapeMessages(failure));
+        LOG.error("An admin request failed unexpectedly", LogText.escapeMessages(failure));
         return new ApiException(
                 500,
                 new ApiError(
