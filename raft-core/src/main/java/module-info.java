@@ -69,6 +69,7 @@ module dev.lockstep.raft.core {
             dev.lockstep.raft.admin,
             dev.lockstep.raft.client,
             dev.lockstep.raft.config,
+            dev.lockstep.raft.storage.tools,
             dev.lockstep.raft.transport.netty;
     exports dev.lockstep.raft.runtime.request to
             dev.lockstep.raft.client,

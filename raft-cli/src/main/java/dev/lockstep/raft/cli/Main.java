@@ -11,7 +11,9 @@ import dev.lockstep.raft.cli.coordination.MapCommand;
 import dev.lockstep.raft.cli.remote.Connection;
 import dev.lockstep.raft.cli.shards.ShardsCommand;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.runtime.options.OptionText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -103,12 +105,10 @@ public final class Main {
             String[] arguments) {
         String[] words = expandHelp(arguments);
         try {
-            Supplier<CommandLine> parser =
-                    () -> commandLine(environment, new Output(out, err, terminal), words);
-            return parser.get()
+            return commandLine(environment, new Output(out, err, terminal), words)
                     .setOut(out)
                     .setErr(err)
-                    .execute(ArgumentFiles.escapeText(words, parser));
+                    .execute(words);
         } finally {
             out.flush();
             err.flush();
@@ -187,6 +187,8 @@ public final class Main {
             Map<String, String> environment, Output output, String[] words) {
         CommandLine line =
                 commands(environment, output, words)
+                        .setExpandAtFiles(false)
+                        .registerConverter(Path.class, converter(OptionText::path))
                         .registerConverter(NodeId.class, converter(NodeId::of))
                         .registerConverter(GroupId.class, converter(GroupId::of))
                         .registerConverter(Duration.class, converter(Connection::duration));
@@ -230,7 +232,7 @@ public final class Main {
                 && !unmatched.getSuggestions().isEmpty()) {
             help = "try '" + unmatched.getSuggestions().get(0) + "', or " + help;
         }
-        return e.getMessage() + "; " + help;
+        return LogText.abbreviate(e.getMessage()) + "; " + help;
     }
 
     private static <T> ITypeConverter<T> converter(Function<String, T> parse) {

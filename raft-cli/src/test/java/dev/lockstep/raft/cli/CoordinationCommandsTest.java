@@ -2,6 +2,7 @@ package dev.lockstep.raft.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
@@ -35,6 +36,10 @@ import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,6 +54,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -347,48 +353,85 @@ class CoordinationCommandsTest {
     }
 
     @Test
-    void keysAndNamesStayTextBesideAFileOfThatName() throws IOException {
+    void argumentsStayTextBesideAFileOfThatName() throws IOException {
         start("n1");
-        String key = "@" + Files.writeString(directory.resolve("k"), "other");
-        String flags = "@" + Files.writeString(directory.resolve("flags"), "--timeout 30s");
+        String word = "@" + Files.writeString(directory.resolve("ann"), "other");
         DistributedMap map = coordination.map("m");
-        map.put(key, "one");
-        map.put("@" + key, "two");
-        map.put("other", "three");
-        coordination.map(key).put("k", "four");
-        coordination.atomicLong(key).set(4711);
-        coordination.lock(key).lock();
+        map.put("other", "kept");
 
-        run("map get m", key).prints("one");
-        run("map get m", "@" + key).prints("two");
-        run("map get m --", key).prints("one");
-        run("map get", key, "k").prints("four");
-        run("map list m", key).prints("one");
-        run("atomic-longs list", key).prints("4711");
-        run("locks show", key).prints(key);
-        run("map get m", key, flags).prints("one");
-        run("map", flags, "get", "m", key).prints("one");
-        run("map get", flags, "m", "other").prints("three");
-        run("map get", flags, "m", key).prints("one");
-        run("map list m", flags).prints("three");
-        run("map get", "@" + Files.writeString(directory.resolve("both"), "m other"))
-                .prints("three");
-        for (String options : List.of("# nothing", "\"--timeout\" 30s", flags)) {
-            run("map list m", "@" + Files.writeString(directory.resolve("more"), options))
-                    .prints("three");
+        run("map put m value", word).prints("set 'value'");
+        run("map put m", "@" + word, "@@twice").prints("set '@@");
+        assertThat(map.get("value").orElseThrow().text()).isEqualTo(word);
+        assertThat(map.get("@" + word).orElseThrow().text()).isEqualTo("@@twice");
+        run("map delete m --yes", word).prints("deleted 0 keys");
+        run("map delete m --yes --prefix", "@@").prints("deleted 1 key");
+        assertThat(map.list("").texts()).containsOnlyKeys("other", "value");
+    }
+
+    @Test
+    void deletingEverythingTakesAll() throws Exception {
+        start("n1");
+        DistributedMap map = coordination.map("m");
+        map.put("a", Instant.EPOCH.toString());
+        map.put("b", "two");
+        coordination.atomicLong("a").set(1);
+        coordination.atomicLong("b").set(2);
+        coordination.countDownLatch("a").trySetCount(1);
+
+        for (String delete : List.of("map delete m", "latches delete", "atomic-longs delete")) {
+            run(delete + " --yes --prefix", "").fails(2, "use --all");
+            run(delete + " --yes --prefix=").fails(2, "use --all");
+            run(delete + " --yes --all --prefix a").fails(2, "give either");
+            run(delete + " --yes --all a").fails(2, "give either");
+            answering("no\n", delete + " --all").fails(3, "not confirmed");
         }
-        run("map list", "@" + Files.writeString(directory.resolve("more"), "m oth"))
-                .prints("three");
-        map.put("gone", "five");
-        Path selection = Files.writeString(directory.resolve("more"), "--prefix gone");
-        run("map delete m --yes", "@" + selection).prints("deleted 1 key");
-        run("map delete m --prefix none --yes", flags).prints("deleted 0 keys");
-        Files.writeString(directory.resolve("k"), "--prefix other");
-        run("map get m", key).prints("one");
-        Files.writeString(directory.resolve("k"), "other words");
-        run("map delete m --yes", key).prints("deleted 1 key");
-        run("map delete m --yes --prefix", "@" + key).prints("deleted 1 key");
-        assertThat(map.list("").texts()).containsOnlyKeys("other");
+        run("map delete m --yes --ended --prefix", "").fails(2, "use --all");
+        run("leases revoke --yes --owner", "").fails(3, "");
+        run("backup", "").fails(2, "the path is empty");
+        run("storage drop-group --group g --yes", "").fails(2, "the path is empty");
+
+        for (String path : List.of("map", "latches", "atomic-longs")) {
+            String target = path.equals("map") ? "{\"map\":\"m\"," : "{";
+            assertThat(post(path, target + "\"prefix\":\"\"}")).contains("the prefix is empty");
+            assertThat(post(path, target + "\"all\":false}")).contains("give either");
+            assertThat(post(path, target + "\"all\":true,\"prefix\":\"a\"}"))
+                    .contains("give either");
+        }
+        for (ThrowingCallable delete :
+                List.<ThrowingCallable>of(
+                        () -> map.deletePrefix(""),
+                        () -> map.deletePrefix("", 1),
+                        () -> Write.deletePrefix(""),
+                        () -> coordination.inspector().deleteLatches("", "", 1).join(),
+                        () -> coordination.inspector().deleteAtomicLongs("", "", 1).join())) {
+            assertThatIllegalArgumentException()
+                    .isThrownBy(delete)
+                    .withMessageContaining("deleteAll");
+        }
+        DistributedMap other = coordination.map("other");
+        List.of("a", "b", "c").forEach(key -> other.put(key, ""));
+        assertThat(other.deleteAll(1)).isOne();
+        assertThat(other.deleteAll()).isEqualTo(2);
+
+        run("map delete m --yes --all --ended").prints("deleted 1 key");
+        run("map delete m --yes --all").prints("deleted 1 key");
+        run("latches delete --yes --all").prints("deleted 1 latch");
+        run("atomic-longs delete --yes --all").prints("deleted 2 atomic longs");
+    }
+
+    /** Sends a deletion that the command would not send, and returns the response's body. */
+    private String post(String kind, String json) throws IOException, InterruptedException {
+        String endpoint = environment.get("LOCKSTEPCTL_ENDPOINTS").replace("http://", "");
+        HttpRequest request =
+                HttpRequest.newBuilder(URI.create("http://" + endpoint + "/v1/" + kind + "/delete"))
+                        .header("Authorization", "Bearer " + TOKEN)
+                        .header("Content-Type", "application/json")
+                        .POST(HttpRequest.BodyPublishers.ofString(json))
+                        .build();
+        try (HttpClient client =
+                HttpClient.newBuilder().proxy(HttpClient.Builder.NO_PROXY).build()) {
+            return client.send(request, HttpResponse.BodyHandlers.ofString()).body();
+        }
     }
 
     @Test

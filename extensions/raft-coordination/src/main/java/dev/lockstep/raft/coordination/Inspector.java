@@ -133,8 +133,24 @@ public final class Inspector {
      *
      * @return a future that completes with that page. If only a part may be deleted, it fails with
      *     {@link OutcomeUnknown}
+     * @throws IllegalArgumentException if the prefix is empty; use {@link #deleteAllLatches}
      */
     public CompletableFuture<Page<LatchInfo>> deleteLatches(
+            String prefix, String after, int limit) {
+        requirePrefix(prefix, "deleteAllLatches");
+        return deleteLatchesPage(prefix, after, limit);
+    }
+
+    /**
+     * Deletes a page of latches whatever their names, like {@link #deleteLatches}.
+     *
+     * @since 0.11
+     */
+    public CompletableFuture<Page<LatchInfo>> deleteAllLatches(String after, int limit) {
+        return deleteLatchesPage("", after, limit);
+    }
+
+    private CompletableFuture<Page<LatchInfo>> deleteLatchesPage(
             String prefix, String after, int limit) {
         return toDelete("latches", latches(prefix, after, limit))
                 .thenCompose(page -> deleteAll(page, each -> deleteLatch(each.name())));
@@ -169,11 +185,35 @@ public final class Inspector {
      *
      * @return a future that completes with that page. If only a part may be deleted, it fails with
      *     {@link OutcomeUnknown}
+     * @throws IllegalArgumentException if the prefix is empty; use {@link #deleteAllAtomicLongs}
      */
     public CompletableFuture<Page<AtomicLongInfo>> deleteAtomicLongs(
             String prefix, String after, int limit) {
+        requirePrefix(prefix, "deleteAllAtomicLongs");
+        return deleteAtomicLongsPage(prefix, after, limit);
+    }
+
+    /**
+     * Deletes a page of atomic longs whatever their names, like {@link #deleteAtomicLongs}.
+     *
+     * @since 0.11
+     */
+    public CompletableFuture<Page<AtomicLongInfo>> deleteAllAtomicLongs(String after, int limit) {
+        return deleteAtomicLongsPage("", after, limit);
+    }
+
+    private CompletableFuture<Page<AtomicLongInfo>> deleteAtomicLongsPage(
+            String prefix, String after, int limit) {
         return toDelete("atomic longs", atomicLongs(prefix, after, limit))
                 .thenCompose(page -> deleteAll(page, each -> deleteAtomicLong(each.name())));
+    }
+
+    private static void requirePrefix(String prefix, String alternative) {
+        if (prefix.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "the prefix is empty, so nothing was deleted; to delete all, use "
+                            + alternative);
+        }
     }
 
     /**

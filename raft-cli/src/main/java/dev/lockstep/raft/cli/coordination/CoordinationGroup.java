@@ -20,6 +20,9 @@ import picocli.CommandLine.Option;
 final class CoordinationGroup {
     private static final String DEFAULT_NAME = "coordination";
 
+    /** How a node of any release refuses a request with a field that it does not know. */
+    private static final String UNKNOWN_FIELD = "the body must be a JSON object with fields from";
+
     /** As long as a member waits for a read, and several times the default election timeout. */
     private static final Duration LEADER_WAIT = Duration.ofSeconds(5);
 
@@ -168,9 +171,16 @@ final class CoordinationGroup {
     }
 
     private <T> T callMember(String node, Function<String, T> request) {
-        T response = request.apply(node);
-        member = node;
-        return response;
+        try {
+            T response = request.apply(node);
+            member = node;
+            return response;
+        } catch (CommandException e) {
+            boolean isFieldUnknown =
+                    "BAD_REQUEST".equals(e.code)
+                            && String.valueOf(e.getMessage()).contains(UNKNOWN_FIELD);
+            throw isFieldUnknown ? CommandException.olderRelease(node) : e;
+        }
     }
 
     /** Rethrows a failure unless it had no effect and another member might succeed. */

@@ -23,6 +23,9 @@ final class Deletion {
             description = "Delete all whose names start with this.")
     @Nullable String prefix;
 
+    @Option(names = "--all", description = "Delete all, whatever their names.")
+    boolean all;
+
     @Option(names = "--yes", description = "Do not ask for confirmation.")
     boolean yes;
 
@@ -31,26 +34,43 @@ final class Deletion {
 
     void run(Kind kind, Connection connection, CoordinationGroup.Selection selection, Output output)
             throws IOException {
-        if ((name == null) == (prefix == null)) {
-            throw new CommandException(Exit.USAGE, "give either a NAME or --prefix");
-        }
+        requireOne(name, prefix, all, "give either a NAME or --prefix, or --all");
         CoordinationGroup group = selection.open(connection);
         if (!yes) {
             output.confirm(
-                    "This deletes "
-                            + (name != null
-                                    ? "the " + kind.singular() + " '" + name
-                                    : "every "
-                                            + kind.singular()
-                                            + " whose name starts with '"
-                                            + prefix)
-                            + "' in group "
-                            + group.name
-                            + ". "
-                            + kind.consequence());
+                    "This deletes %s in group %s. %s"
+                            .formatted(describe(kind), group.name, kind.consequence()));
         }
         deletePages(
-                kind, group, after -> new DeleteRequest(group.name, name, prefix, after), output);
+                kind,
+                group,
+                after -> new DeleteRequest(group.name, name, prefix, field(all), after),
+                output);
+    }
+
+    private String describe(Kind kind) {
+        if (name != null) {
+            return "the " + kind.singular() + " '" + name + "'";
+        }
+        return "every " + kind.singular() + (all ? "" : " whose name starts with '" + prefix + "'");
+    }
+
+    /** Refuses an empty prefix here too, because a node of 0.10 would delete everything. */
+    static void requireOne(
+            @Nullable String name, @Nullable String prefix, boolean all, String usage) {
+        if ((name != null ? 1 : 0) + (prefix != null ? 1 : 0) + (all ? 1 : 0) != 1) {
+            throw new CommandException(Exit.USAGE, usage);
+        }
+        if ("".equals(prefix)) {
+            throw new CommandException(
+                    Exit.USAGE,
+                    "--prefix is empty, so nothing was deleted; to delete everything, use --all");
+        }
+    }
+
+    /** Omits {@code all} unless it is set, because a node refuses a field that it does not know. */
+    static @Nullable Boolean field(boolean all) {
+        return all ? true : null;
     }
 
     /** Sends the request for each position in turn, and prints the total. */

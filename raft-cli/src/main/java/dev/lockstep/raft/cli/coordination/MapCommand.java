@@ -176,6 +176,7 @@ public final class MapCommand {
                             paramLabel = "PREFIX",
                             description = "Delete all keys that start with this.")
                     @Nullable String prefix,
+            @Option(names = "--all", description = "Delete all keys of the map.") boolean all,
             @Option(
                             names = "--ended",
                             description = "Delete only keys whose value is a time in the past.")
@@ -183,21 +184,23 @@ public final class MapCommand {
             @Option(names = "--yes", description = "Do not ask for confirmation.") boolean yes,
             @Mixin CoordinationGroup.Selection selection)
             throws IOException {
-        String start = ended && key == null && prefix == null ? "" : prefix;
-        if ((key == null) == (start == null)) {
-            throw new CommandException(
-                    Exit.USAGE, "give either a KEY or --prefix, or --ended alone");
-        }
+        boolean isEndedOnly = ended && key == null && prefix == null;
+        Deletion.requireOne(
+                key,
+                prefix,
+                all || isEndedOnly,
+                "give either a KEY or --prefix, or --all or --ended alone");
+        String start = isEndedOnly ? "" : prefix;
         if (revision != null && key == null) {
             throw new CommandException(Exit.USAGE, "--revision needs a KEY");
         }
         CoordinationGroup group = selection.open(connection);
         if (!yes) {
-            String all = "".equals(start) ? "every key" : "every key with prefix '" + start + "'";
+            String keys = prefix == null ? "every key" : "every key with prefix '" + prefix + "'";
             output.confirm(
                     "This deletes %s of map '%s' in group %s%s. %s"
                             .formatted(
-                                    key != null ? "the key '" + key + "'" : all,
+                                    key != null ? "the key '" + key + "'" : keys,
                                     map,
                                     group.name,
                                     ended ? ", if its value is a time in the past" : "",
@@ -210,7 +213,14 @@ public final class MapCommand {
                 group,
                 after ->
                         new DeleteKeysRequest(
-                                group.name, map, key, expected, start, after, endedBefore),
+                                group.name,
+                                map,
+                                key,
+                                expected,
+                                start,
+                                Deletion.field(all && !ended),
+                                after,
+                                endedBefore),
                 output);
     }
 

@@ -19,7 +19,7 @@ public final class Main {
     static CommandLine commandLine() {
         Checkout checkout =
                 new Checkout(Path.of(System.getProperty("lockstep.root", "")).toAbsolutePath());
-        CommandLine line = new CommandLine(new RunCommand(checkout));
+        CommandLine line = new CommandLine(new RunCommand(checkout)).setExpandAtFiles(false);
         line.getCommandSpec().version("lockstep-harness " + RaftHost.libraryVersion());
         return line.setParameterExceptionHandler(
                         (error, args) -> fail(line, error.getMessage() + "; try --help"))

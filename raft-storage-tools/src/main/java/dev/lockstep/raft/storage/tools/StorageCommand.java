@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.runtime.backup.BackupReader;
+import dev.lockstep.raft.runtime.options.OptionText;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -123,8 +124,9 @@ final class StorageCommand {
      * @param in the source of the operator's confirmations
      */
     static CommandLine line(BufferedReader in) {
-        CommandLine line = new CommandLine(new StorageCommand(in));
+        CommandLine line = new CommandLine(new StorageCommand(in)).setExpandAtFiles(false);
         line.getCommandSpec().version("lockstep-storage " + RaftHost.libraryVersion());
+        line.registerConverter(Path.class, name(OptionText::path));
         line.registerConverter(GroupId.class, name(GroupId::of));
         line.registerConverter(ClusterId.class, name(ClusterId::new));
         line.registerConverter(NodeId.class, name(NodeId::of));

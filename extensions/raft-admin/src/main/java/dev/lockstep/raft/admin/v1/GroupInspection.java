@@ -201,7 +201,10 @@ final class GroupInspection {
         return delete(
                 request,
                 inspector::deleteLatch,
-                (prefix, after) -> inspector.deleteLatches(prefix, after, DELETIONS_PER_REQUEST),
+                (prefix, after) ->
+                        prefix.isEmpty()
+                                ? inspector.deleteAllLatches(after, DELETIONS_PER_REQUEST)
+                                : inspector.deleteLatches(prefix, after, DELETIONS_PER_REQUEST),
                 LatchInfo::name);
     }
 
@@ -210,7 +213,9 @@ final class GroupInspection {
                 request,
                 inspector::deleteAtomicLong,
                 (prefix, after) ->
-                        inspector.deleteAtomicLongs(prefix, after, DELETIONS_PER_REQUEST),
+                        prefix.isEmpty()
+                                ? inspector.deleteAllAtomicLongs(after, DELETIONS_PER_REQUEST)
+                                : inspector.deleteAtomicLongs(prefix, after, DELETIONS_PER_REQUEST),
                 AtomicLongInfo::name);
     }
 
@@ -220,14 +225,14 @@ final class GroupInspection {
             BiFunction<String, String, CompletableFuture<Page<T>>> many,
             Function<T, String> nameOf) {
         String name = request.name();
-        String prefix = request.prefix();
+        String prefix = Parameters.deletedPrefix(request.prefix(), request.all());
         if (name != null && prefix == null) {
             return ApiException.validated(() -> one.apply(name))
                     .thenApplyAsync(
                             existed -> new DeleteResult(group, existed ? 1 : 0, null), executor);
         }
         if (name != null || prefix == null) {
-            throw ApiException.badRequest("give either a name or a prefix");
+            throw ApiException.badRequest("give either a name or a prefix, or all");
         }
         String after = Parameters.position(request.after());
         return ApiException.validated(() -> many.apply(prefix, after))

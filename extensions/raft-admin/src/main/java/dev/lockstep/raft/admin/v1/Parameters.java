@@ -2,6 +2,7 @@ package dev.lockstep.raft.admin.v1;
 
 import java.nio.ByteBuffer;
 import java.util.Base64;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Parses the parameters of requests, and refuses invalid ones with status 400. */
@@ -29,6 +30,22 @@ final class Parameters {
                     name + " must be a number from " + min + " to " + max + ": " + text);
         }
         return (int) value;
+    }
+
+    /** Returns the prefix of a deletion, which is empty for all, or null if it has neither. */
+    static @Nullable String deletedPrefix(@Nullable String prefix, @Nullable Boolean all) {
+        if (Objects.equals(all, true)) {
+            if (prefix != null) {
+                throw ApiException.badRequest("give either a prefix or all");
+            }
+            return "";
+        }
+        if ("".equals(prefix)) {
+            throw ApiException.badRequest(
+                    "the prefix is empty, so nothing was deleted; to delete everything, send"
+                            + " \"all\": true, or use --all of lockstep 0.11 or later");
+        }
+        return prefix;
     }
 
     /** Parses the size of a page. */

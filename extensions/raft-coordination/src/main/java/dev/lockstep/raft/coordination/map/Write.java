@@ -28,9 +28,24 @@ public sealed interface Write {
      * Deletes all keys with a prefix, except those that the same branch writes. The transaction is
      * refused if that is more than one revision can delete: 10,000 keys, or 1,000,000 characters of
      * keys, each counted with the map's name.
+     *
+     * @throws IllegalArgumentException if the prefix is empty; use {@link #deleteAll}
      */
     static Write deletePrefix(String prefix) {
+        if (prefix.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "the prefix is empty, so nothing was deleted; to delete every key, use deleteAll");
+        }
         return new DeletePrefix(prefix, 0);
+    }
+
+    /**
+     * Deletes all keys of the map, like {@link #deletePrefix}.
+     *
+     * @since 0.11
+     */
+    static Write deleteAll() {
+        return new DeletePrefix("", 0);
     }
 
     /** Sets a key's value and its lease ID, which is 0 for none. */
@@ -78,7 +93,7 @@ public sealed interface Write {
     }
 
     /**
-     * The change made by {@link Write#deletePrefix}.
+     * The change made by {@link Write#deletePrefix} and {@link Write#deleteAll}.
      *
      * @param prefix the start of the keys to delete
      * @param limit 0 to delete all of them or be refused; otherwise the most keys to delete, from

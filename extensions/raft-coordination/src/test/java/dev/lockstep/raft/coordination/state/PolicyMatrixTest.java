@@ -173,7 +173,7 @@ class PolicyMatrixTest {
                         LeaseOwners.wrap(1, LeaseTable.revoke(List.of(7L))),
                         acquire(LeaseNames.QUEUE + 8),
                         acquire("xp/"),
-                        MapFormat.commit("m", Transaction.of(Write.deletePrefix(""))))
+                        MapFormat.commit("m", Transaction.of(Write.deleteAll())))
                 .forEach(command -> plain(command, client -> false));
 
         assertThat(sampled).containsAll(operations(new CoordinationMachine()::validateProposal));
