@@ -67,9 +67,6 @@ final class ClientOptions {
      */
     ClientSettings load(ServerConfig sources, Path data, InetSocketAddress address)
             throws IOException {
-        // An unset variable, as in requirepass=${env:SECRET}, must not leave the port unprotected.
-        sources.requireValueIfGiven(
-                "--requirepass", "--requirepass-file", "--redis-tls-certificate");
         password = sources.secret("--requirepass", password);
         Password required = password(data);
         tls = tls();

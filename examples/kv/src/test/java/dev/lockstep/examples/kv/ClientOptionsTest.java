@@ -62,7 +62,7 @@ class ClientOptionsTest {
         Path file = Files.writeString(directory.resolve("password"), "old");
         Password password = load(Map.of(), "--requirepass-file=" + file).password();
 
-        for (String text : List.of(" two\nlines \n", "x".repeat(1025))) {
+        for (String text : List.of(" two\nlines \n", "x".repeat(1025), "", " \t\n")) {
             Files.writeString(file, text);
             options.polls().forEach(Runnable::run);
             options.polls().forEach(Runnable::run);
@@ -70,6 +70,24 @@ class ClientOptionsTest {
             assertThat(password.matches(Payload.of("two"))).isFalse();
             assertThat(password.matches(Payload.of("old"))).isFalse();
         }
+    }
+
+    @Test
+    void blankPasswordFileIsRefused() throws IOException {
+        for (String text : List.of("", "\n", " \t\r\n", "\ufeff")) {
+            Path file = Files.writeString(directory.resolve("password"), text);
+            assertThatThrownBy(() -> load(Map.of(), "--requirepass-file=" + file))
+                    .hasMessageContaining("must not be blank");
+        }
+    }
+
+    @Test
+    void passwordIsNeitherAServiceLinkNorAFileOfArguments() throws IOException {
+        assertThat(load(Map.of("LOCKSTEP_REQUIREPASS", "tcp://secret")).password())
+                .matches(password -> password.matches(Payload.of("tcp://secret")));
+        String atFile = "@" + Files.writeString(directory.resolve("file"), "content");
+        assertThat(load(Map.of(), "--requirepass", atFile).password())
+                .matches(password -> password.matches(Payload.of(atFile)));
     }
 
     @Test
@@ -93,8 +111,6 @@ class ClientOptionsTest {
     void incompleteOptionsDoNotLeaveThePortUnprotected() {
         assertThatThrownBy(() -> load(Map.of(), "--requirepass="))
                 .hasMessageContaining("1 to 1024");
-        assertThatThrownBy(() -> load(Map.of("LOCKSTEP_REQUIREPASS", "${env:NO_SUCH_SECRET}")))
-                .hasMessageContaining("not set");
         assertThatThrownBy(() -> load(Map.of(), "--redis-tls-key=k"))
                 .hasMessageContaining("together");
         assertThatThrownBy(() -> load(Map.of(), "--requirepass-file="))

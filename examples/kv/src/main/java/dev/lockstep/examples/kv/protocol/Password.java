@@ -13,7 +13,7 @@ public final class Password {
     private final Predicate<byte[]> check;
 
     /**
-     * @throws IllegalArgumentException if the password is empty or too long
+     * @throws IllegalArgumentException if the password is blank or too long
      */
     public Password(String text) {
         byte[] hash = hash(Payload.of(checked(text)).toByteArray());
@@ -32,13 +32,12 @@ public final class Password {
     /**
      * Returns its argument.
      *
-     * @throws IllegalArgumentException if the password is empty or too long
+     * @throws IllegalArgumentException if the password is blank or too long
      */
     public static String checked(String text) {
-        int bytes = Payload.of(text).size();
-        if (bytes == 0 || bytes > MAX_BYTES) {
+        if (text.isBlank() || Payload.of(text).size() > MAX_BYTES) {
             throw new IllegalArgumentException(
-                    "the password must have 1 to " + MAX_BYTES + " bytes");
+                    "the password must have 1 to " + MAX_BYTES + " bytes, and must not be blank");
         }
         return text;
     }
