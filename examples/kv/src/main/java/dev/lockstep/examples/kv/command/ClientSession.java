@@ -41,6 +41,12 @@ public final class ClientSession {
         return transaction;
     }
 
+    /** Returns the error for a request of this size that is refused because memory is full. */
+    public String memoryRefusal(long requestBytes) {
+        long heldBytes = transaction.memoryBytes() + subscriber.memoryBytes();
+        return serverContext.requests().refusal(heldBytes + requestBytes);
+    }
+
     public long id() {
         return id;
     }

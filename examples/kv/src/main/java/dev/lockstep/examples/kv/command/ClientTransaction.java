@@ -1,7 +1,6 @@
 package dev.lockstep.examples.kv.command;
 
 import dev.lockstep.examples.kv.protocol.Arguments;
-import dev.lockstep.examples.kv.protocol.RequestMemory;
 import dev.lockstep.examples.kv.store.Key;
 import dev.lockstep.examples.kv.store.Read;
 import dev.lockstep.examples.kv.store.Reply;
@@ -126,10 +125,12 @@ public final class ClientTransaction {
     /** Adds to the transaction's size, or returns the reason why it cannot grow. */
     private @Nullable String reserve(int inLog, long inMemory) {
         if (logBytes + inLog > MAX_LOG_BYTES) {
-            return "ERR transaction exceeds maximum allowed size (" + MAX_LOG_BYTES + " bytes)";
+            return "ERR transaction exceeds maximum allowed size ("
+                    + MAX_LOG_BYTES
+                    + " bytes); split it into smaller transactions";
         }
         if (session.serverContext().requests().isFull()) {
-            return RequestMemory.FULL;
+            return session.memoryRefusal(inMemory);
         }
         logBytes += inLog;
         memoryBytes += inMemory;

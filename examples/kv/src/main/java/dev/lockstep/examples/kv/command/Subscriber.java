@@ -81,12 +81,12 @@ public final class Subscriber {
                         "subscribe",
                         -2,
                         flag,
-                        (args, session) -> session.subscriber().subscribe(args, false)),
+                        (args, session) -> session.subscriber().subscribe(args, false, session)),
                 CommandSpec.of(
                         "psubscribe",
                         -2,
                         flag,
-                        (args, session) -> session.subscriber().subscribe(args, true)),
+                        (args, session) -> session.subscriber().subscribe(args, true, session)),
                 CommandSpec.of(
                         "unsubscribe",
                         -1,
@@ -101,6 +101,10 @@ public final class Subscriber {
 
     public void attach(Output connection) {
         output = connection;
+    }
+
+    long memoryBytes() {
+        return memoryBytes;
     }
 
     boolean isSubscribed() {
@@ -118,7 +122,7 @@ public final class Subscriber {
         }
     }
 
-    private Step subscribe(Arguments args, boolean byPattern) {
+    private Step subscribe(Arguments args, boolean byPattern, ClientSession session) {
         Map<Payload, Long> target = byPattern ? patterns : channels;
         if (byPattern && names(args).stream().anyMatch(name -> name.size() > MAX_PATTERN_BYTES)) {
             throw new CommandException(
@@ -134,7 +138,7 @@ public final class Subscriber {
                     "ERR too many subscriptions on this connection; use a pattern");
         }
         if (server.requests().isFull()) {
-            throw new CommandException(RequestMemory.FULL);
+            throw new CommandException(session.memoryRefusal(addedBytes));
         }
         return new Step.Deferred(
                 () ->

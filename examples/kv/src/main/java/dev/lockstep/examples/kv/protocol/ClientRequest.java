@@ -36,7 +36,19 @@ public sealed interface ClientRequest {
         }
     }
 
-    /** A request discarded because of a size or memory limit. The connection stays open. */
+    /**
+     * A request discarded because memory is full. The connection stays open.
+     *
+     * @param neededBytes the memory that it would use, or 0 if that is unknown
+     */
+    record Unbuffered(String command, long neededBytes) implements ClientRequest {
+        @Override
+        public int logBytes() {
+            return RequestMemory.FULL.length();
+        }
+    }
+
+    /** A request discarded because of a size limit. The connection stays open. */
     record Rejected(String command, String error) implements ClientRequest {
         @Override
         public int logBytes() {

@@ -64,6 +64,14 @@ public final class ReplyMemory {
                         && bytes <= Math.max(SMALL_BYTES, budget.freeBytes(MemoryUse.RESULTS) / 2));
     }
 
+    /**
+     * Returns whether a reply that is already built may be sent. One that does not fit is still
+     * sent if few others are pending, because it would not fit later either.
+     */
+    public boolean admits(long bytes) {
+        return fits(bytes) || account.bytes() <= SMALL_BYTES;
+    }
+
     /** Adds to the memory in use; a negative value releases memory. */
     public void add(long bytes) {
         if (bytes > 0) {
@@ -85,7 +93,7 @@ public final class ReplyMemory {
         for (ByteBuffer reply : replies) {
             bytes += reply.remaining();
         }
-        if (!fits(bytes)) {
+        if (!admits(bytes)) {
             throw afterWrites
                     ? new OutcomeUnknown(NO_MEMORY)
                     : new Overloaded(NO_MEMORY, RETRY_AFTER);

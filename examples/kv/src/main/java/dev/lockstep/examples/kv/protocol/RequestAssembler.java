@@ -22,6 +22,10 @@ final class RequestAssembler {
     private long requestBytes;
     private @Nullable ClientRequest refusal;
 
+    // The size that the client has declared, which includes what is discarded.
+    private long declaredBytes;
+    private int declaredWords;
+
     /**
      * Grows to {@link #wordLength} as bytes arrive, so that a client cannot allocate memory just by
      * declaring a length.
@@ -38,11 +42,17 @@ final class RequestAssembler {
     }
 
     void beginWord(int length) {
-        if (refusal == null && length > KvStore.MAX_VALUE_BYTES) {
+        declaredBytes += length + Arguments.LOG_OVERHEAD_BYTES;
+        declaredWords++;
+        // A size limit takes precedence over full memory, because no retry helps against it.
+        boolean mayRefuse = !(refusal instanceof ClientRequest.Rejected);
+        if (mayRefuse && length > KvStore.MAX_VALUE_BYTES) {
             refuse(KvStore.TOO_LONG);
-        } else if (refusal == null
-                && requestBytes + length + Arguments.LOG_OVERHEAD_BYTES > maxRequestBytes) {
-            refuse("ERR request exceeds maximum allowed size (" + maxRequestBytes + " bytes)");
+        } else if (mayRefuse && declaredBytes > maxRequestBytes) {
+            refuse(
+                    "ERR request exceeds maximum allowed size ("
+                            + maxRequestBytes
+                            + " bytes); split it into smaller commands");
         }
         wordLength = length;
     }
@@ -73,8 +83,17 @@ final class RequestAssembler {
     /** Returns the request and starts the next one. */
     ClientRequest finish() {
         ClientRequest request =
-                refusal == null ? new ClientRequest.Command(new Arguments(words)) : refusal;
+                switch (refusal) {
+                    case null -> new ClientRequest.Command(new Arguments(words));
+                    case ClientRequest.Unbuffered dropped ->
+                            new ClientRequest.Unbuffered(
+                                    dropped.command(),
+                                    Arguments.memoryBytes(declaredBytes, declaredWords));
+                    default -> refusal;
+                };
         refusal = null;
+        declaredBytes = 0;
+        declaredWords = 0;
         discard();
         return request;
     }
@@ -85,7 +104,8 @@ final class RequestAssembler {
         // Wait for the name: a refused WATCH or MULTI must fail its transaction.
         boolean isNamed = !words.isEmpty() || wordBytes > Arguments.MAX_NAME_BYTES;
         if (isNamed && memory.isFull()) {
-            refuse(RequestMemory.FULL);
+            refusal = new ClientRequest.Unbuffered(Arguments.commandOf(words), 0);
+            discard();
         }
     }
 
@@ -99,7 +119,8 @@ final class RequestAssembler {
     }
 
     private void refuse(String error) {
-        refusal = new ClientRequest.Rejected(Arguments.commandOf(words), error);
+        String command = refusal == null ? Arguments.commandOf(words) : refusal.command();
+        refusal = new ClientRequest.Rejected(command, error);
         discard();
     }
 }

@@ -40,6 +40,24 @@ public final class RequestMemory {
         return !requests.fits(1);
     }
 
+    /**
+     * Returns the error for a client that is refused because memory is full. It is {@link #FULL}
+     * only if a retry can succeed once the other clients' requests are gone.
+     *
+     * @param clientBytes what the client would hold with the refused request
+     */
+    public String refusal(long clientBytes) {
+        // Requests get half of the budget's shared half. An idle node keeps its cache and events.
+        long kept = budget.usedBytes(MemoryUse.CACHE) + budget.usedBytes(MemoryUse.EVENTS);
+        long limit = Math.max(budget.limitBytes() / 32, budget.limitBytes() / 2 - kept) / 2;
+        return clientBytes <= limit
+                ? FULL
+                : "ERR this connection's request, transaction and subscriptions exceed the memory"
+                        + " for one client ("
+                        + limit
+                        + " bytes); send less at once, or raise --memory-bytes";
+    }
+
     /** Returns whether clients should wait for their replies before more is read from them. */
     public boolean isShort() {
         return !requests.fits(requests.bytes());

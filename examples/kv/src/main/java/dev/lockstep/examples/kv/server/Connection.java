@@ -259,12 +259,13 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
                 answerBytes += known.reply().maxBytes();
                 // An error would hide from the client that the protocol has changed.
                 step =
-                        setsProtocol || replies.fits(answerBytes)
+                        setsProtocol || replies.admits(answerBytes)
                                 ? step
                                 : session.transaction().drop(request.command(), ReplyMemory.FULL);
             }
             next.add(step);
-            if (answerBytes > SMALL_BYTES && (replies.isFull() || waiting.isRefusing())) {
+            if (answerBytes > SMALL_BYTES
+                    && (replies.isFull() || !replies.fits(answerBytes) || waiting.isRefusing())) {
                 break; // the rest can be answered once the client has read these replies
             }
         }
@@ -281,6 +282,9 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
         }
         if (request instanceof ClientRequest.Rejected refused) {
             return session.transaction().drop(refused.command(), refused.error());
+        }
+        if (request instanceof ClientRequest.Unbuffered(String command, long bytes)) {
+            return session.transaction().drop(command, session.memoryRefusal(bytes));
         }
         return new Step.Close(Reply.failure(((ClientRequest.ProtocolError) request).error()));
     }

@@ -1,7 +1,6 @@
 package dev.lockstep.examples.kv.server;
 
 import dev.lockstep.examples.kv.protocol.ClientRequest;
-import dev.lockstep.examples.kv.protocol.RequestMemory;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Objects;
@@ -19,8 +18,7 @@ final class RequestQueue {
     /** A refusal keeps the command's name only if it affects a transaction. */
     private static final List<ClientRequest> REFUSALS =
             Stream.of("", "watch", "multi", "exec", "discard")
-                    .<ClientRequest>map(
-                            name -> new ClientRequest.Rejected(name, RequestMemory.FULL))
+                    .<ClientRequest>map(name -> new ClientRequest.Unbuffered(name, 0))
                     .toList();
 
     private final ArrayDeque<ClientRequest> accepted = new ArrayDeque<>();

@@ -57,15 +57,19 @@ public final class BatchResult {
     }
 
     void add(Reply reply) {
-        Reply fits =
-                hasCapacityFor(reply)
-                        ? reply
-                        : Reply.failure(
-                                "ERR reply exceeds maximum allowed size (" + maxBytes + " bytes)");
+        Reply fits = hasCapacityFor(reply) ? reply : tooLarge();
         int begin = out.putInt(0).size();
         fits.writeTo(out);
         out.setInt(begin - Integer.BYTES, out.size() - begin);
         count++;
+    }
+
+    private Reply tooLarge() {
+        return Reply.failure(
+                "ERR reply exceeds maximum allowed size ("
+                        + maxBytes
+                        + " bytes); read less in one command"
+                        + (maxBytes < QUERY_BYTES ? ", or raise --memory-bytes" : ""));
     }
 
     Payload toPayload() {

@@ -69,7 +69,8 @@ class RequestDecoderTest {
         assertDecodesInAnyFragmentation(
                 "*3\r\n$3\r\nSET\r\n$40\r\n" + "x".repeat(40) + "\r\n$1\r\nv\r\n*1\r\n$1\r\na\r\n",
                 new ClientRequest.Rejected(
-                        "set", "ERR request exceeds maximum allowed size (50 bytes)"),
+                        "set",
+                        "ERR request exceeds maximum allowed size (50 bytes); split it into smaller commands"),
                 command("a"));
     }
 
@@ -152,7 +153,7 @@ class RequestDecoderTest {
         assertThat(memory.usedBytes()).isEqualTo(260_000);
         receive("x".repeat(10_000) + "\r\n*1\r\n$4\r\nPING\r\n");
         assertThat(channel.<ClientRequest>readInbound())
-                .isEqualTo(new ClientRequest.Rejected("", RequestMemory.FULL));
+                .isEqualTo(new ClientRequest.Unbuffered("", 50_056));
         assertThat(channel.<ClientRequest>readInbound())
                 .isEqualTo(new ClientRequest.Command(Arguments.of("PING")));
         others.set(0);

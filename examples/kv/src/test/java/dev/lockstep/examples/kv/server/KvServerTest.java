@@ -317,7 +317,8 @@ class KvServerTest {
         String large = "x".repeat(KvStore.MAX_VALUE_BYTES);
         assertThat(client.call("MSET", "a", large, "b", large))
                 .isEqualTo(
-                        Reply.failure("ERR request exceeds maximum allowed size (2031616 bytes)"));
+                        Reply.failure(
+                                "ERR request exceeds maximum allowed size (2031616 bytes); split it into smaller commands"));
         assertThat(client.call("SET", "k", large)).isEqualTo(Reply.ok());
         assertThat(client.call("STRLEN", "k")).isEqualTo(Reply.of(large.length()));
         assertThat(client.call("APPEND", "k", "y")).isEqualTo(Reply.failure(KvStore.TOO_LONG));

@@ -107,7 +107,8 @@ class KvStoreTest {
         kv.at(1, Fixture.set("big", MIB));
         List<Key> keys = Collections.nCopies(100, Key.of("big"));
         assertThat(kv.lookAt(1, new Read.FindAll(keys)))
-                .containsExactly("-ERR reply exceeds maximum allowed size (67108864 bytes)|");
+                .containsExactly(
+                        "-ERR reply exceeds maximum allowed size (67108864 bytes); read less in one command|");
     }
 
     @Test
