@@ -11,10 +11,12 @@ import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.spi.Transport;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.TlsOptions;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -67,6 +69,7 @@ class ConfiguredGuardsTest {
         assertRefused(
                 clientServer("client-server.plaintext=false").plaintext(true),
                 "client-server.plaintext=false");
+        assertRefused(clientServer().clientCertificates(true), "without TLS none would be checked");
     }
 
     @Test
@@ -80,6 +83,27 @@ class ConfiguredGuardsTest {
                     config(setting).hostBuilder().transport(NettyTransport.plaintext()),
                     setting.split("=", 2)[0]);
         }
+    }
+
+    @Test
+    @Tag("slow")
+    void wrapperDropsNoGuardOfThePeerPort() throws IOException {
+        String bind = "transport.bind-address=127.0.0.1:0";
+        HostConfig listed = config(bind, "transport.listed-peers-only=true");
+        Transport open = NettyTransport.plaintext(config(bind).transportOptions());
+        assertRefused(listed.hostBuilder().transport(wrap(open)), "transport.listed-peers-only");
+        HostConfig tls = config(bind, "tls.certificate=own", "tls.trusted=ca");
+        assertThatThrownBy(tls.hostBuilder().transport(wrap(open))::start)
+                .hasMessageContaining("tls.*");
+        listed.hostBuilder().transport(wrap(listed.newTransport())).start().close();
+    }
+
+    private static Transport wrap(Transport transport) {
+        return (Transport)
+                Proxy.newProxyInstance(
+                        Transport.class.getClassLoader(),
+                        new Class<?>[] {Transport.class},
+                        (_, method, arguments) -> method.invoke(transport, arguments));
     }
 
     @Test
