@@ -406,6 +406,9 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
     @Override
     @SuppressWarnings("FutureReturnValueIgnored") // a failed close needs no handling
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        if (cause.getCause() instanceof LinkageError || cause instanceof LinkageError) {
+            log.error("A library is incomplete or incompatible; check the class path", cause);
+        }
         if (closing) {
             return;
         }

@@ -2,6 +2,7 @@ package dev.lockstep.raft.admin.cluster;
 
 import com.google.gson.Gson;
 import dev.lockstep.raft.model.LogText;
+import dev.lockstep.raft.transport.netty.platform.Dependencies;
 import dev.lockstep.raft.transport.netty.platform.NetworkThreads;
 import dev.lockstep.raft.transport.netty.platform.SharedPool;
 import io.netty.bootstrap.Bootstrap;
@@ -43,6 +44,8 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reads JSON from other nodes' endpoints. A peer chooses its own URL, so this client sends no
@@ -53,6 +56,7 @@ public final class PeerClient implements AutoCloseable {
     private static final int MAX_LOOKUPS = 64;
     private static final long FALLBACK_DELAY_MILLIS = 250;
     private static final Gson GSON = new Gson();
+    private static final Logger LOG = LoggerFactory.getLogger(PeerClient.class);
 
     private interface Lookup {
         InetAddress find(String host) throws IOException;
@@ -287,6 +291,7 @@ public final class PeerClient implements AutoCloseable {
 
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            Dependencies.logIfIncompatible(LOG, cause);
             body.completeExceptionally(cause);
         }
 

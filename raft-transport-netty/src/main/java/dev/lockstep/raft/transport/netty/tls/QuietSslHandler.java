@@ -1,5 +1,6 @@
 package dev.lockstep.raft.transport.netty.tls;
 
+import dev.lockstep.raft.transport.netty.platform.Dependencies;
 import dev.lockstep.raft.transport.netty.platform.TransportLog;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -62,6 +63,7 @@ final class QuietSslHandler extends SslHandler {
 
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            Dependencies.logIfIncompatible(TransportLog.LOG, cause);
             TransportLog.LOG.debug(
                     "The TLS handshake of a closed connection failed with {}",
                     cause.getClass().getName());
