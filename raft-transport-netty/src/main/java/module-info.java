@@ -24,5 +24,6 @@ module dev.lockstep.raft.transport.netty {
             dev.lockstep.raft.client;
     exports dev.lockstep.raft.transport.netty.tls to
             dev.lockstep.raft.admin,
-            dev.lockstep.raft.client;
+            dev.lockstep.raft.client,
+            dev.lockstep.raft.config;
 }

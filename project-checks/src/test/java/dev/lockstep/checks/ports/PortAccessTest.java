@@ -140,6 +140,19 @@ class PortAccessTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"YES,false", "NO_CLIENT_CERTIFICATES,true"})
+    void certificateOfARemoteClientMakesNoOperator(SetUp.Tls clientTls, boolean isOperator)
+            throws Exception {
+        var operators = new SetUp(SetUp.Port.ADMIN, true, SetUp.Tls.YES, false, false, false);
+        var clients = new SetUp(SetUp.Port.CLIENT, true, clientTls, true, false, false);
+        try (OpenPort admin = new AdminPort(operators, certificates, config(), host);
+                OpenPort client = new ClientPort(clients, certificates, config(), host)) {
+            assertThat(client.reads(Caller.BOTH)).isTrue();
+            assertThat(admin.writes(Caller.CERTIFICATE)).isEqualTo(isOperator);
+        }
+    }
+
     private static List<String> observe(SetUp setUp, Path directory) throws Exception {
         OpenPort started;
         try {

@@ -16,7 +16,7 @@ final class EmptySecrets {
     private static final Pattern HOST_SECRET =
             Pattern.compile(
                     "admin\\.token(-file)?"
-                            + "|(admin\\.)?tls\\.(certificate|key|trusted|\\w+-store(-password)?)");
+                            + "|(admin\\.)?tls\\.(certificate|key|trusted|\\w+-store)");
 
     private static final List<String> SECRETS =
             Stream.concat(
@@ -28,31 +28,43 @@ final class EmptySecrets {
                             ConfigLoader.keys().stream().filter(HOST_SECRET.asMatchPredicate()))
                     .toList();
 
-    private final Map<String, ConfigEntry> blank = new TreeMap<>();
-    private boolean peersUsePlaintext;
+    /** The latest entry of each key that matters here. */
+    private final Map<String, ConfigEntry> latest = new TreeMap<>();
 
     /** Records any entry, with its variables expanded. It overrides earlier ones of its key. */
     void record(ConfigEntry entry) {
-        if (entry.value().isBlank()) {
-            SECRETS.stream().filter(entry::hasKey).forEach(key -> blank.put(key, entry));
-            return;
-        }
-        blank.keySet().removeIf(entry::hasKey);
-        if (entry.hasKey("plaintext") || entry.hasKey("transport.plaintext")) {
-            peersUsePlaintext = entry.value().strip().matches("(?i)true|yes|on|1");
+        Stream.concat(SECRETS.stream(), Stream.of("transport.plaintext", "admin.plaintext"))
+                .filter(entry::hasKey)
+                .forEach(key -> latest.put(key, entry));
+        if (entry.hasKey("plaintext")) {
+            latest.put("transport.plaintext", entry);
         }
     }
 
-    /** Accepts empty TLS files of the peer port beside {@code --plaintext}, which asks for none. */
     void refuse() {
-        blank.forEach(
-                (key, entry) -> {
-                    if (!(peersUsePlaintext && key.startsWith("tls."))) {
-                        throw new IllegalArgumentException(
-                                entry
-                                        + " is empty, perhaps because a variable is not set. Give"
-                                        + " it a value, or remove it");
-                    }
-                });
+        for (String key : SECRETS) {
+            if (latest.containsKey(key) && valueOf(key).isEmpty() && !isReplaced(key)) {
+                throw new IllegalArgumentException(
+                        latest.get(key)
+                                + " is empty, perhaps because a variable is not set. Give it a value,"
+                                + " or remove it");
+            }
+        }
+    }
+
+    /**
+     * Returns whether plaintext is chosen for a TLS file, or a secret is given in its other form.
+     */
+    private boolean isReplaced(String key) {
+        if (key.contains("tls.")) {
+            return valueOf(key.startsWith("admin.") ? "admin.plaintext" : "transport.plaintext")
+                    .matches("(?i)true|yes|on|1");
+        }
+        return !valueOf(key.endsWith("-file") ? key.replace("-file", "") : key + "-file").isEmpty();
+    }
+
+    private String valueOf(String key) {
+        ConfigEntry entry = latest.get(key);
+        return entry == null ? "" : entry.value().strip();
     }
 }

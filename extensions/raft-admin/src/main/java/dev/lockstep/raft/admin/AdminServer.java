@@ -27,6 +27,7 @@ import java.net.URI;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -213,7 +214,11 @@ public final class AdminServer implements HostExtension, AutoCloseable {
         InetAddress bind = InetAddress.getByName(listen.host());
         String name = advertisedName(bind);
         ClientPortTls keys =
-                tls == null ? null : ClientPortTls.forServer(NettyTransport.keySources(tls), null);
+                tls == null
+                        ? null
+                        : ClientPortTls.forServer(
+                                NettyTransport.keySources(tls),
+                                token == null ? "admin.tls." : null);
         SecretFile secret =
                 tokenFile == null ? null : SecretFile.open(tokenFile, AdminServer::tokenIn, null);
         Predicate<byte[]> tokens =
@@ -226,7 +231,13 @@ public final class AdminServer implements HostExtension, AutoCloseable {
         List<String> names = new ArrayList<>(allowedHosts);
         names.addAll(List.of(name, listen.host()));
         routes = new AdminRoutes(host, readinessChecks, new AdminApi(host, recorder, keys), scrape);
-        AccessPolicy access = new AccessPolicy(tokens, keys, bind.isLoopbackAddress(), names);
+        AccessPolicy access =
+                new AccessPolicy(
+                        tokens,
+                        keys,
+                        () -> clientAuthorities(host),
+                        bind.isLoopbackAddress(),
+                        names);
         http =
                 new HttpServer(
                         node.value(), routes::find, access, keys, HttpServer.Timeouts.DEFAULT);
@@ -246,7 +257,17 @@ public final class AdminServer implements HostExtension, AutoCloseable {
                                 : advertise.getRawAuthority().replace(hostOf(advertise), name));
         host.advertise(ReservedAttributes.ADMIN, url);
         LOG.info(
-                "{}: admin endpoint at {}{}", node, url, access.isReadOnly() ? " (read-only)" : "");
+                "{}: admin endpoint at {}{}",
+                node,
+                url,
+                token == null && tls == null ? " (read-only)" : "");
+    }
+
+    private static List<X509Certificate> clientAuthorities(RaftHost host) {
+        return host.certificates().stream()
+                .filter(port -> port.port().equals("client"))
+                .flatMap(port -> port.trusted().stream())
+                .toList();
     }
 
     private static String tokenIn(String fileText) {

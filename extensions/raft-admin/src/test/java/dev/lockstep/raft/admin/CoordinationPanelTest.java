@@ -82,6 +82,7 @@ class CoordinationPanelTest {
             sees(tab, "#locks", LONG + "\tLock");
             sees(tab, "#maps", LONG);
 
+            tab.confirm(true);
             tab.click("#leases button");
             sees(tab, "#revocation", "Revoked lease");
             sees(tab, "#leases", "Revoked");

@@ -9,7 +9,9 @@ import dev.lockstep.raft.spi.Transport;
 import dev.lockstep.raft.transport.netty.NettyOptions;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.TlsOptions;
+import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
 import java.io.IOException;
+import java.security.cert.X509Certificate;
 import java.util.List;
 
 /** Refuses to start a host whose code has turned off a guard of its peer or admin port. */
@@ -33,7 +35,7 @@ final class ConfiguredGuards implements HostExtension {
                 TransportConfig.requireLoopback(
                         ownAddress(node, peers), netty.options().bindAddress());
             }
-        } else if (config.transportOptions().listedPeersOnly() && !config.transportWasTaken()) {
+        } else if (config.transportOptions().listedPeersOnly() && config.takenTransport() == null) {
             throw dropped("transport.listed-peers-only");
         }
         extensions.stream()
@@ -81,10 +83,19 @@ final class ConfiguredGuards implements HostExtension {
 
     /** Another kind of transport shows its TLS only once it has started. */
     @Override
-    public void start(RaftHost host) {
-        if (config.tls().isPresent()
-                && !config.transportWasTaken()
-                && host.transport().trustedAuthorities().isEmpty()) {
+    public void start(RaftHost host) throws IOException {
+        TlsOptions tls = config.tls().orElse(null);
+        NettyTransport taken = config.takenTransport();
+        if (tls == null
+                || host.transport() instanceof NettyTransport
+                || (taken != null && !taken.trustedAuthorities().isEmpty())) {
+            return;
+        }
+        List<X509Certificate> trusted = host.transport().trustedAuthorities();
+        if (trusted.isEmpty()
+                || !ClientPortTls.forClient(NettyTransport.keySources(tls))
+                        .trusted()
+                        .containsAll(trusted)) {
             throw dropped("tls.*");
         }
     }

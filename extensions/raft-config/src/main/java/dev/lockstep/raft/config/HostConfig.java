@@ -38,7 +38,7 @@ public final class HostConfig {
     private final FileStorage storage;
     private final TransportConfig transport;
     private final @Nullable AutopilotOptions autopilot;
-    private volatile boolean transportWasTaken;
+    private volatile @Nullable NettyTransport taken;
 
     HostConfig(Settings settings, Map<String, Map<String, Setting>> groupSettings) {
         this.settings = settings;
@@ -157,13 +157,14 @@ public final class HostConfig {
      * {@link RaftHost.Builder#transport}.
      */
     public NettyTransport newTransport() {
-        transportWasTaken = true;
-        return transport.create();
+        NettyTransport created = transport.create();
+        taken = created;
+        return created;
     }
 
-    /** Returns whether code has a transport with the configured guards, which it may wrap. */
-    boolean transportWasTaken() {
-        return transportWasTaken;
+    /** Returns the transport with the configured guards that code took last, and may wrap. */
+    @Nullable NettyTransport takenTransport() {
+        return taken;
     }
 
     /**

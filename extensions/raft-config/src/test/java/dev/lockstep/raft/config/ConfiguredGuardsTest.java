@@ -93,6 +93,7 @@ class ConfiguredGuardsTest {
         Transport open = NettyTransport.plaintext(config(bind).transportOptions());
         assertRefused(listed.hostBuilder().transport(wrap(open)), "transport.listed-peers-only");
         HostConfig tls = config(bind, "tls.certificate=own", "tls.trusted=ca");
+        assertThat(tls.newTransport()).as("taken, but not used").isNotNull();
         assertThatThrownBy(tls.hostBuilder().transport(wrap(open))::start)
                 .hasMessageContaining("tls.*");
         listed.hostBuilder().transport(wrap(listed.newTransport())).start().close();

@@ -102,6 +102,16 @@ class LockstepAutoConfigurationTest {
     }
 
     @Test
+    void singleNodeIgnoresTheGuardsOfThePeerPort() {
+        single().withBean("counter", Counter.class)
+                .withPropertyValues(
+                        "lockstep.tls.certificate=own",
+                        "lockstep.tls.trusted=ca",
+                        "lockstep.transport.listed-peers-only=true")
+                .run(context -> assertThat(increment(context)).isEqualTo(1));
+    }
+
+    @Test
     void memberStartsWithoutItsPeersAndCannotBecomeASingleNode() throws IOException {
         member("n1", ports.next("n1"), ports.next("n2"))
                 .run(context -> assertThat(health(context)).isEqualTo(Status.DOWN));

@@ -6,11 +6,12 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.util.NetUtil;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 
 /** Checks credentials, and refuses requests that another site's page could have caused. */
@@ -22,16 +23,24 @@ public final class AccessPolicy {
 
     private final @Nullable Predicate<byte[]> token;
     private final @Nullable ClientPortTls tls;
+    private final Supplier<List<X509Certificate>> clientAuthorities;
     private final boolean loopback;
     private final List<String> hostNames;
 
+    /**
+     * Creates a policy.
+     *
+     * @param clientAuthorities the CAs of remote clients, whose certificates identify no operator
+     */
     public AccessPolicy(
             @Nullable Predicate<byte[]> token,
             @Nullable ClientPortTls tls,
+            Supplier<List<X509Certificate>> clientAuthorities,
             boolean loopback,
             List<String> hostNames) {
         this.token = token;
         this.tls = tls;
+        this.clientAuthorities = clientAuthorities;
         this.loopback = loopback;
         this.hostNames = List.copyOf(hostNames);
     }
@@ -63,22 +72,10 @@ public final class AccessPolicy {
     }
 
     private @Nullable String certificate(@Nullable SslHandler ssl) {
-        try {
-            return ssl == null || !acceptsCertificates()
-                    ? null
-                    : "certificate " + ssl.engine().getSession().getPeerPrincipal().getName();
-        } catch (SSLPeerUnverifiedException noCertificate) {
-            return null;
-        }
-    }
-
-    private boolean acceptsCertificates() {
-        return tls != null && tls.identifiesClients();
-    }
-
-    /** Returns whether no request can have valid credentials. */
-    public boolean isReadOnly() {
-        return token == null && !acceptsCertificates();
+        X509Certificate[] chain = ClientTrust.chainOf(ssl);
+        return chain == null || ClientPortTls.trusts(clientAuthorities.get(), chain)
+                ? null
+                : "certificate " + chain[0].getSubjectX500Principal().getName();
     }
 
     /** Returns the refusal of a request, or null if it is allowed. */
@@ -109,13 +106,13 @@ public final class AccessPolicy {
                     "CROSS_ORIGIN",
                     "pages of other sites may not make changes; use the lockstep command");
         }
-        if (isReadOnly()) {
+        if (token == null && tls == null) {
             return Response.refusal(
                     403,
                     "READ_ONLY",
                     "changes, backups, locks, leases and maps need credentials, and the node that"
                             + " received this request has none. Set admin.token, admin.token-file or"
-                            + " admin.tls.trusted on every node, and restart each once 'lockstep status'"
+                            + " admin.tls.* on every node, and restart each once 'lockstep status'"
                             + " shows that it is safe to stop");
         }
         if (!identified) {
@@ -124,7 +121,7 @@ public final class AccessPolicy {
                     "UNAUTHENTICATED",
                     "credentials are missing or wrong; "
                             + (token == null
-                                    ? "present a trusted client certificate"
+                                    ? "present a certificate from a CA in admin.tls.trusted that remote clients do not share, or set admin.token-file"
                                     : "send 'Authorization: Bearer TOKEN', also with a client certificate"));
         }
         String type = headers.get("content-type", "").split(";", 2)[0].strip();

@@ -28,15 +28,18 @@ final class ClientTrust {
 
     /** Records the certificate, if any, that the client has presented. */
     synchronized void watch(@Nullable SslHandler ssl) {
+        chain = chainOf(ssl);
+    }
+
+    static X509Certificate @Nullable [] chainOf(@Nullable SslHandler ssl) {
         try {
-            chain =
-                    ssl == null
-                            ? null
-                            : Stream.of(ssl.engine().getSession().getPeerCertificates())
-                                    .map(X509Certificate.class::cast)
-                                    .toArray(X509Certificate[]::new);
+            return ssl == null
+                    ? null
+                    : Stream.of(ssl.engine().getSession().getPeerCertificates())
+                            .map(X509Certificate.class::cast)
+                            .toArray(X509Certificate[]::new);
         } catch (SSLPeerUnverifiedException noCertificate) {
-            chain = null;
+            return null;
         }
     }
 
@@ -45,7 +48,7 @@ final class ClientTrust {
             return true;
         }
         List<X509Certificate> authorities = tls.trusted();
-        if (!authorities.equals(checkedAuthorities) && !tls.trustsClient(chain)) {
+        if (!authorities.equals(checkedAuthorities) && !ClientPortTls.trusts(authorities, chain)) {
             return false;
         }
         checkedAuthorities = authorities;

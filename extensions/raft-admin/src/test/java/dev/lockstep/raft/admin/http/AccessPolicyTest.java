@@ -9,8 +9,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class AccessPolicyTest {
-    private final AccessPolicy local = new AccessPolicy(null, null, true, List.of("own.example"));
-    private final AccessPolicy pod = new AccessPolicy(null, null, false, List.of());
+    private final AccessPolicy local =
+            new AccessPolicy(null, null, List::of, true, List.of("own.example"));
+    private final AccessPolicy pod = new AccessPolicy(null, null, List::of, false, List.of());
 
     private static HttpHeaders to(String host) {
         return new DefaultHttpHeaders().set("host", host);
@@ -39,7 +40,8 @@ class AccessPolicyTest {
 
     @Test
     void credentialsDoNotPermitAnotherOrigin() {
-        AccessPolicy policy = new AccessPolicy(AccessPolicy.only("t"), null, false, List.of());
+        AccessPolicy policy =
+                new AccessPolicy(AccessPolicy.only("t"), null, List::of, false, List.of());
         assertThat(policy.check(Route.Kind.CHANGE, to("kv").set("origin", "null"), true).status)
                 .isEqualTo(403);
         assertThat(

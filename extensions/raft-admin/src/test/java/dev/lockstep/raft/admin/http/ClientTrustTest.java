@@ -116,7 +116,7 @@ class ClientTrustTest {
                 new HttpServer(
                         "n1",
                         path -> route,
-                        new AccessPolicy(null, tls, true, List.of()),
+                        new AccessPolicy(null, tls, List::of, true, List.of()),
                         tls,
                         HttpServer.Timeouts.DEFAULT)) {
             int port = server.listen(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));

@@ -58,7 +58,8 @@ class HttpServerTest {
                 new HttpServer(
                         "n1",
                         routes::get,
-                        new AccessPolicy(AccessPolicy.only("secret"), null, true, List.of()),
+                        new AccessPolicy(
+                                AccessPolicy.only("secret"), null, List::of, true, List.of()),
                         null,
                         new HttpServer.Timeouts(request, response, change));
         port = server.listen(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));

@@ -51,7 +51,7 @@ class IncompatibleNettyTest {
                     new HttpServer(
                             "n1",
                             path -> null,
-                            new AccessPolicy(null, null, true, List.of()),
+                            new AccessPolicy(null, null, List::of, true, List.of()),
                             null,
                             HttpServer.Timeouts.DEFAULT)) {
                 return server.listen(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));

@@ -138,12 +138,15 @@ public final class ClientPortTls {
         return current.source instanceof KeyMaterial material && material.impliedIssuer() == null;
     }
 
-    /** Returns whether the current CAs vouch for a client's chain, which must not be empty. */
-    public boolean trustsClient(X509Certificate[] chain) {
+    /** Returns whether any of these CAs vouches for a client's chain, which must not be empty. */
+    public static boolean trusts(List<X509Certificate> authorities, X509Certificate[] chain) {
+        if (authorities.isEmpty()) {
+            return false;
+        }
         try {
-            ((X509TrustManager) PemContext.trust(current.trusted)[0])
+            ((X509TrustManager) PemContext.trust(authorities)[0])
                     .checkClientTrusted(chain, chain[0].getPublicKey().getAlgorithm());
-            return identifiesClients();
+            return true;
         } catch (GeneralSecurityException | IOException untrusted) {
             return false;
         }

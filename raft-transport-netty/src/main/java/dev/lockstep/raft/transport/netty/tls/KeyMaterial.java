@@ -116,7 +116,7 @@ record KeyMaterial(
         throw new IOException(
                 ("no trusted CA is named beside the key store, and its own CA, %s, would admit every"
                                 + " holder of one of its certificates. Name a CA that is dedicated to this"
-                                + " cluster in %2$strusted or %2$strust-store, or with TlsOptions.withTrusted")
+                                + " cluster in %2$strusted or %2$strust-store and its password, or with TlsOptions.withTrusted")
                         .formatted(impliedIssuer.getSubjectX500Principal(), keys));
     }
 

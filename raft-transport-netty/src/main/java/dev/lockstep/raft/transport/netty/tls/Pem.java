@@ -18,6 +18,7 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -26,7 +27,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Parses PEM certificates and keys. Ignores text outside the blocks and blocks of other types. */
 final class Pem {
-    private static final Pattern BOUNDARY = Pattern.compile("-----(BEGIN|END) ([A-Z0-9 .#]+)-----");
+    /** Also finds a certificate's boundary with other dashes or spaces, which has no groups. */
+    private static final Pattern BOUNDARY =
+            Pattern.compile("-----(BEGIN|END) ([A-Z0-9 .#]+)-----|BEGIN[\\h\\v]+CERTIFICATE");
 
     /** What indentation and concatenated files leave before a BEGIN on its line. */
     private static final Pattern BLANK = Pattern.compile("(.*-----)?[\\h\\uFEFF]*");
@@ -171,11 +174,14 @@ final class Pem {
         List<Block> blocks = new ArrayList<>();
         Matcher boundary = BOUNDARY.matcher(text);
         while (boundary.find()) {
-            String label = boundary.group(2);
+            String label = Objects.requireNonNullElse(boundary.group(2), "CERTIFICATE");
             if (!label.matches(labelRegex)) {
                 continue;
             }
-            if (boundary.group(1).equals("END")) {
+            if (!"BEGIN".equals(boundary.group(1))) {
+                if (COMMENT.matcher(lineBefore(text, boundary.start())).lookingAt()) {
+                    continue;
+                }
                 throw new GeneralSecurityException(
                         "a "
                                 + label

@@ -160,8 +160,16 @@ class TlsSourcesTest extends LeakChecked {
             write("ca.crt", prefix + next + ca.pem());
             assertFails(pem(leaf), "ca.crt", "line 1 has text before BEGIN");
         }
-        write("ca.crt", ca.pem() + next.substring(1));
-        assertFails(pem(leaf), "ca.crt", "no intact BEGIN line");
+        for (String damaged :
+                List.of(
+                        next.substring(1),
+                        next.replace("--", "\u2014"),
+                        next.replace(' ', '\u00a0'))) {
+            write("ca.crt", ca.pem() + damaged);
+            assertFails(pem(leaf), "ca.crt", "no intact BEGIN line");
+        }
+        write("ca.crt", "# paste up to -----END CERTIFICATE-----\n" + ca.pem());
+        assertPresents(start(pem(leaf)), leaf);
     }
 
     @Test
