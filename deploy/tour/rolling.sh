@@ -169,7 +169,7 @@ step_rolling_witness() {
 step_rolling_release() {
     build_last_release_image
     build_service plain PlainService
-    kv_image=lockstep-kv:released build_service released PlainService
+    kv_image=lockstep-kv:released tree=$STATE/last-release build_service released PlainService
     install_last_release --set application=custom,image.repository=released,image.tag=local,backups.enabled=false
     ready kv-{0..2}
     await kubectl wait statefulset/kv --for 'jsonpath={.status.readyReplicas}=3'

@@ -175,14 +175,14 @@ check_restored() {
     check_writes "$1"
 }
 
-# Builds one of the tour's services, with the tags local and next.
+# Builds one of the tour's services, with the tags local and next. $kv_image and $tree select another release.
 # Arguments: REPOSITORY MAIN_CLASS [DIRECTORY_OF_THE_KV_IMAGE...]
 build_service() {
-    local context=$STATE/$1 directory
+    local context=$STATE/$1 tree=${tree:-.} directory
     [ -d examples/guide/target/lib ] || fail "build first: mvn -q -Dquick -DskipTests -pl examples/kv,examples/guide -am package"
     mkdir -p "$context"
-    cp examples/guide/target/lib/{raft-shards,raft-rocksdb,rocksdbjni}-*.jar "$context"
-    "${JAVA_HOME:+$JAVA_HOME/bin/}javac" -cp "$context/*:examples/kv/target/lib/*" -d "$context" deploy/tour/*.java
+    cp "$tree"/examples/guide/target/lib/{raft-shards,raft-rocksdb,rocksdbjni}-*.jar "$context"
+    "${JAVA_HOME:+$JAVA_HOME/bin/}javac" -cp "$context/*:$tree/examples/kv/target/lib/*" -d "$context" "$tree"/deploy/tour/*.java
     cat >"$context/Dockerfile" <<END
 FROM base
 $(for directory in /opt/kv "${@:3}"; do echo "COPY --from=${kv_image:-lockstep-kv:local} $directory $directory"; done)
