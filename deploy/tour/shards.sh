@@ -91,6 +91,7 @@ step_shards_shrink() {
 
 # Installs the service without TLS, and secures it.
 step_shards_security() {
+    build_service sharded ShardedService /opt/lockstep /usr/local/bin
     uninstall
     helm install kv "$chart" -f deploy/tour/values.yaml --set application=custom,image.repository=sharded \
         --set 'shards.enabled=true,security=partial,config.admin\.plaintext=true' --wait >/dev/null
