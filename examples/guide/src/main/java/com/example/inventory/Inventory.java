@@ -3,6 +3,7 @@ package com.example.inventory;
 import dev.lockstep.raft.jackson.JsonCodecs;
 import dev.lockstep.raft.jackson.JsonStateMachine;
 import dev.lockstep.raft.node.Codecs;
+import dev.lockstep.raft.node.TypedQuery;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.ScheduledCommand;
@@ -23,7 +24,7 @@ final class Inventory
 
     record Expire() implements Change {}
 
-    record Count(String item) {}
+    record Count(String item) implements TypedQuery<Available> {}
 
     sealed interface Result {}
 

@@ -14,7 +14,7 @@ class InventoryConfiguration {
         return new Inventory();
     }
 
-    @Bean // inject this, and call stock.read(new Count("apple"))
+    @Bean // inject this, and call stock.query(new Count("apple"))
     TypedClient<Inventory.Change, Inventory.Count, Inventory.Result> stock(RaftGroups groups) {
         return groups.get("inventory").typed(Inventory.CODECS);
     }

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import dev.lockstep.raft.jackson.JsonCodecs;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.node.Codecs;
+import dev.lockstep.raft.node.TypedQuery;
 import dev.lockstep.raft.rocksdb.ReadView;
 import dev.lockstep.raft.rocksdb.RocksStateMachine;
 import dev.lockstep.raft.rocksdb.Row;
@@ -30,9 +31,9 @@ final class JobQueue extends RocksStateMachine<JobQueue.Change, JobQueue.Query, 
 
     sealed interface Query {}
 
-    record ListJobs(String tenant, @Nullable JobKey after) implements Query {}
+    record ListJobs(String tenant, @Nullable JobKey after) implements Query, TypedQuery<Jobs> {}
 
-    record ListOutbox() implements Query {}
+    record ListOutbox() implements Query, TypedQuery<Events> {}
 
     sealed interface Result {}
 

@@ -3,7 +3,6 @@ package com.example.inventory;
 import com.example.inventory.JobQueue.Acknowledge;
 import com.example.inventory.JobQueue.Event;
 import com.example.inventory.JobQueue.EventId;
-import com.example.inventory.JobQueue.Events;
 import com.example.inventory.JobQueue.Job;
 import com.example.inventory.JobQueue.ListOutbox;
 import dev.lockstep.raft.model.Role;
@@ -27,7 +26,7 @@ record OutboxRelay(RaftGroup group, BiConsumer<String, Job> sink) implements Run
         var queue = group.typed(JobQueue.CODECS);
         try {
             while (group.status().role() == Role.LEADER) {
-                List<Event> events = ((Events) queue.read(new ListOutbox()).join()).events();
+                List<Event> events = queue.query(new ListOutbox()).join().events();
                 if (events.isEmpty()) {
                     return;
                 }

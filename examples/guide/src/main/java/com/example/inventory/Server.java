@@ -7,7 +7,6 @@ import com.example.inventory.Inventory.Reserve;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.lockstep.raft.config.HostConfig;
-import dev.lockstep.raft.model.HeldBack;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.node.GroupStatus;
 import dev.lockstep.raft.node.RaftGroup;
@@ -66,7 +65,7 @@ public final class Server {
                                             : new Reserve(order, name, amount));
                         }
                         case "PUT" -> session.propose(new Inventory.Confirm(name));
-                        default -> inventory.read(new Inventory.Count(name));
+                        default -> inventory.query(new Inventory.Count(name));
                     };
             Inventory.Result result = call.join();
             if (result instanceof Inventory.Available available) {
@@ -79,8 +78,7 @@ public final class Server {
         } catch (CompletionException e) {
             int status = 504; // the command may have been applied
             if (e.getCause() instanceof NotDone notDone) { // nothing happened
-                boolean refused = notDone.reason() == NotDone.Reason.REFUSED;
-                status = refused && !(notDone instanceof HeldBack) ? 400 : 503;
+                status = notDone.isRetryable() ? 503 : 400;
             }
             respond(exchange, status, String.valueOf(e.getCause()));
         }

@@ -15,8 +15,7 @@ import java.nio.file.Path;
 final class ShardedInventory {
     private ShardedInventory() {}
 
-    static Object run(String node, String peers, String clientAddress, Path data)
-            throws IOException {
+    static long run(String node, String peers, String clientAddress, Path data) throws IOException {
         var builder = RaftHost.builder().cluster("shop").node(node).peers(peers);
         builder.storage(FileStorage.in(data)).transport(NettyTransport.plaintext());
         try (RaftHost host = builder.start();
@@ -30,7 +29,7 @@ final class ShardedInventory {
             shards.awaitReady().join();
             var inventory = shards.typed(Inventory.CODECS);
             inventory.forKey("apple").propose(new Add("apple", 5)).join();
-            return inventory.forKey("apple").read(new Count("apple")).join();
+            return inventory.forKey("apple").query(new Count("apple")).join().count();
         }
     }
 }

@@ -3,9 +3,7 @@ package com.example.inventory;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
-import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RenewingSession;
-import dev.lockstep.raft.node.TypedClient;
 import dev.lockstep.raft.node.TypedStateMachine;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
@@ -60,10 +58,7 @@ public final class Tickets extends TypedStateMachine<Tickets.Buy, Tickets.Count,
         sold = in.readLong();
     }
 
-    static long buyTicket(GroupClient group) {
-        TypedClient<Buy, Count, Long> tickets = group.typed(CODECS);
-        try (RenewingSession<Buy, Long> session = tickets.renewingSession()) {
-            return session.propose(new Buy("Ada")).join();
-        }
+    static long buyTicket(RenewingSession<Buy, Long> session) {
+        return session.propose(new Buy("Ada")).join();
     }
 }

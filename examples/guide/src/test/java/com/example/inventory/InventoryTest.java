@@ -3,7 +3,6 @@ package com.example.inventory;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.example.inventory.Inventory.Add;
-import com.example.inventory.Inventory.Available;
 import com.example.inventory.Inventory.Count;
 import com.example.inventory.Inventory.Reserve;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
@@ -23,9 +22,9 @@ class InventoryTest {
 
         cluster.start(oldLeader); // restores its snapshot and catches up
         var restarted = inventory.on(oldLeader).typed(Inventory.CODECS);
-        assertEquals(new Available(3), restarted.read(new Count("apple")).join());
+        assertEquals(3, restarted.query(new Count("apple")).join().count());
 
         inventory.skipToNextDeadline();
-        assertEquals(new Available(5), restarted.read(new Count("apple")).join());
+        assertEquals(5, restarted.query(new Count("apple")).join().count());
     }
 }

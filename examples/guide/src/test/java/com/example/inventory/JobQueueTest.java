@@ -6,10 +6,8 @@ import static org.awaitility.Awaitility.await;
 import com.example.crash.NoNetwork;
 import com.example.inventory.JobQueue.Cancel;
 import com.example.inventory.JobQueue.Event;
-import com.example.inventory.JobQueue.Events;
 import com.example.inventory.JobQueue.Job;
 import com.example.inventory.JobQueue.JobKey;
-import com.example.inventory.JobQueue.Jobs;
 import com.example.inventory.JobQueue.ListJobs;
 import com.example.inventory.JobQueue.ListOutbox;
 import com.example.inventory.JobQueue.Submit;
@@ -47,12 +45,12 @@ class JobQueueTest {
     }
 
     private static List<JobKey> page(RaftGroup group, String tenant, JobKey after) {
-        var page = (Jobs) group.typed(JobQueue.CODECS).read(new ListJobs(tenant, after)).join();
+        var page = group.typed(JobQueue.CODECS).query(new ListJobs(tenant, after)).join();
         return page.jobs().stream().map(Job::key).toList();
     }
 
     private static List<Event> outbox(RaftGroup group) {
-        return ((Events) group.typed(JobQueue.CODECS).read(new ListOutbox()).join()).events();
+        return group.typed(JobQueue.CODECS).query(new ListOutbox()).join().events();
     }
 
     @Test

@@ -2,7 +2,6 @@ package com.example.inventory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.example.inventory.Inventory.Available;
 import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -16,10 +15,8 @@ class ShardedInventoryTest {
             String peers = ports.next("n1");
             ports.letHostsListen();
 
-            assertThat(ShardedInventory.run("n1", peers, "127.0.0.1:0", data))
-                    .isEqualTo(new Available(5));
-            assertThat(ShardedInventory.run("n1", peers, "127.0.0.1:0", data))
-                    .isEqualTo(new Available(10));
+            assertThat(ShardedInventory.run("n1", peers, "127.0.0.1:0", data)).isEqualTo(5);
+            assertThat(ShardedInventory.run("n1", peers, "127.0.0.1:0", data)).isEqualTo(10);
         }
     }
 }

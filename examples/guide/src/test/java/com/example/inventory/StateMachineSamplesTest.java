@@ -45,7 +45,9 @@ class StateMachineSamplesTest {
         // The first entry opens the session.
         Faults.afterAppends(cluster, follower, 2, () -> cluster.isolate(leader));
 
-        assertThat(Tickets.buyTicket(follower)).isEqualTo(1);
+        try (var session = follower.typed(Tickets.CODECS).renewingSession()) {
+            assertThat(Tickets.buyTicket(session)).isEqualTo(1);
+        }
         assertThat(follower.typed(Tickets.CODECS).read(Tickets.Count.SOLD).join()).isEqualTo(1);
         assertThat(tickets.leader()).isNotEqualTo(leader);
     }

@@ -12,6 +12,6 @@ public final class HeldBack extends NotDone {
 
     /** Creates an exception whose message says what the command waits for. */
     public HeldBack(String message) {
-        super(Reason.REFUSED, message);
+        super(Reason.REFUSED, true, message);
     }
 }

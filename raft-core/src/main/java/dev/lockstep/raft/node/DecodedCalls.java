@@ -26,16 +26,26 @@ final class DecodedCalls {
         }
     }
 
-    static <R> R ofRead(Codec<R> codec, Payload response) {
+    static <R> R ofRead(Codec<R> codec, Payload response, String subject) {
         try {
             return codec.decode(response);
         } catch (Throwable e) {
             RaftException failure =
-                    new NotDone(
-                            NotDone.Reason.QUERY_FAILED, "the response cannot be decoded: " + e);
+                    new NotDone(NotDone.Reason.QUERY_FAILED, subject + " cannot be decoded: " + e);
             failure.initCause(e);
             throw failure;
         }
+    }
+
+    /**
+     * Gives a request or a call the type that a {@link TypedQuery} or {@link TypedCommand} implies.
+     */
+    @SuppressWarnings({
+        "unchecked",
+        "TypeParameterUnusedInFormals"
+    }) // checked by the codec or the caller
+    static <T> T declared(Object value) {
+        return (T) value;
     }
 
     /** Like {@code thenApply}, but wraps no failure. The function throws only RaftException. */

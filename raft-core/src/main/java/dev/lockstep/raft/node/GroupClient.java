@@ -69,6 +69,15 @@ public interface GroupClient {
     }
 
     /**
+     * Returns a view of this group's events that decodes them with a codec.
+     *
+     * @since 0.11
+     */
+    default <E> TypedEvents<E> events(Codec<E> codec) {
+        return new TypedEvents<>(this, codec);
+    }
+
+    /**
      * Replicates a command and applies it to the state machine.
      *
      * <p>Retrying after {@link OutcomeUnknown} may apply the command twice. Use a {@linkplain

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.node;
 
+import static dev.lockstep.raft.node.DecodedCalls.declared;
+
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Overloaded;
@@ -72,6 +74,25 @@ public final class RenewingSession<C, R> implements AutoCloseable {
      */
     public CompletableFuture<TypedClient.StampedResult<R>> proposeStamped(C command) {
         return renewal.propose(Objects.requireNonNull(encode.apply(command), "command"), stamped);
+    }
+
+    /**
+     * Replicates a command that declares the type of its result, like {@link #propose}.
+     *
+     * @since 0.11
+     */
+    public <T extends R> CompletableFuture<T> execute(TypedCommand<T> command) {
+        return declared(propose(declared(command)));
+    }
+
+    /**
+     * Replicates a command that declares the type of its result, like {@link #proposeStamped}.
+     *
+     * @since 0.11
+     */
+    public <T extends R> CompletableFuture<TypedClient.StampedResult<T>> executeStamped(
+            TypedCommand<T> command) {
+        return declared(proposeStamped(declared(command)));
     }
 
     /** Refuses further commands, and ends the session once its pending commands have finished. */

@@ -32,7 +32,7 @@ class Bank {
     }
 
     CompletableFuture<Status> status(Payment payment) {
-        return shard(payment.from()).read(new GetStatus(payment)).thenApply(Status.class::cast);
+        return shard(payment.from()).query(new GetStatus(payment));
     }
 
     CompletableFuture<Optional<Account>> account(String name) {
@@ -42,7 +42,7 @@ class Bank {
     }
 
     CompletableFuture<Status> propose(Request request) {
-        return shard(request.account()).propose(request).thenApply(Status.class::cast);
+        return shard(request.account()).execute(request);
     }
 
     String shardOf(String account) {

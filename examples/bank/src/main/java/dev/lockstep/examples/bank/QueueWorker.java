@@ -58,7 +58,7 @@ final class QueueWorker implements RaftListener {
             return;
         }
         try {
-            Page page = (Page) shard.read(new ListUnfinished(kind, cursor), ReadLevel.LOCAL).join();
+            Page page = shard.query(new ListUnfinished(kind, cursor), ReadLevel.LOCAL).join();
             for (Progress next : page.payments()) {
                 cursor = next.payment().key();
                 if (leader && inFlight.add(cursor)) {

@@ -2,8 +2,10 @@ package dev.lockstep.examples.bank;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.lockstep.raft.node.TypedCommand;
+
 /** A command for a shard. Every command is idempotent, so retries need no session. */
-sealed interface Request {
+sealed interface Request extends TypedCommand<Result.Status> {
     /** Returns the account whose shard applies this command. */
     String account();
 

@@ -151,8 +151,7 @@ final class SubscriptionMemory {
 
     /** Not retryable: a subscription has no deadline, so it would stall without an error. */
     private static NotDone refusal() {
-        return new NotDone(
-                NotDone.Reason.REFUSED,
+        return NotDone.refusedForNow(
                 "the host's memory for subscriptions is short, and this client is among those that"
                         + " hold the most; no event was skipped. Close some subscriptions, or raise"
                         + " the host's memory-bytes");

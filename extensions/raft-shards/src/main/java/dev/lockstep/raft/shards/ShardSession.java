@@ -7,6 +7,7 @@ import dev.lockstep.raft.node.ForwardingGroupClient;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.node.RenewingSession;
+import dev.lockstep.raft.node.TypedCommand;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -36,15 +37,34 @@ public final class ShardSession<C, R> implements AutoCloseable {
 
     /** Replicates a command on a key's shard, with the outcomes of {@link RaftSession#propose}. */
     public CompletableFuture<R> propose(String key, C command) {
-        return proposeTo(shards.shardOf(key), command);
+        return send(shards.shardOf(key), session -> session.propose(command));
     }
 
     /** Replicates a command on a binary key's shard. */
     public CompletableFuture<R> propose(byte[] key, C command) {
-        return proposeTo(shards.shardOf(key), command);
+        return send(shards.shardOf(key), session -> session.propose(command));
     }
 
-    private CompletableFuture<R> proposeTo(int shard, C command) {
+    /**
+     * Replicates a command that declares the type of its result, on a key's shard.
+     *
+     * @since 0.11
+     */
+    public <T extends R> CompletableFuture<T> execute(String key, TypedCommand<T> command) {
+        return send(shards.shardOf(key), session -> session.execute(command));
+    }
+
+    /**
+     * Replicates a command that declares the type of its result, on a binary key's shard.
+     *
+     * @since 0.11
+     */
+    public <T extends R> CompletableFuture<T> execute(byte[] key, TypedCommand<T> command) {
+        return send(shards.shardOf(key), session -> session.execute(command));
+    }
+
+    private <T> CompletableFuture<T> send(
+            int shard, Function<RenewingSession<C, R>, CompletableFuture<T>> call) {
         if (closed) {
             return ManagedFuture.failed(
                     new NotDone(NotDone.Reason.CLOSED, "this session is closed"));
@@ -60,10 +80,10 @@ public final class ShardSession<C, R> implements AutoCloseable {
         if (closed) {
             lane.session.close(); // close may have missed it
         }
-        CompletableFuture<R> result = lane.session.propose(command);
+        CompletableFuture<T> result = call.apply(lane.session);
         // Another thread may have replaced the lane, whose session then refuses at once.
         return lane.expiry != null && !closed && isRefusedAsClosed(result)
-                ? proposeTo(shard, command)
+                ? send(shard, call)
                 : result;
     }
 

@@ -222,8 +222,7 @@ public final class Shards extends ShardClient {
         private static GroupClient local(RaftHost host, String name) {
             RaftGroup group = host.group(name);
             if (group == null) {
-                throw new NotDone(
-                        NotDone.Reason.REFUSED,
+                throw NotDone.refusedForNow(
                         "group "
                                 + name
                                 + " is not open on this host. Wait for Shards.awaitReady(), or"

@@ -2,6 +2,7 @@ package dev.lockstep.raft.shards;
 
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.node.TypedClient;
+import dev.lockstep.raft.node.TypedQuery;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.util.List;
 import java.util.Objects;
@@ -42,6 +43,25 @@ public final class TypedShards<C, Q, R> {
     /** Reads every shard at the given consistency level, like {@link ShardClient#readAll}. */
     public CompletableFuture<List<R>> readAll(Q query, ReadLevel level) {
         return shards.fromAll(shard -> shard.typed(codecs).read(query, level));
+    }
+
+    /**
+     * Performs a linearizable read on every shard, for a query that declares the type of its
+     * result.
+     *
+     * @since 0.11
+     */
+    public <T extends R> CompletableFuture<List<T>> queryAll(TypedQuery<T> query) {
+        return queryAll(query, ReadLevel.LINEARIZABLE);
+    }
+
+    /**
+     * Reads like {@link #queryAll(TypedQuery)}, at the given consistency level.
+     *
+     * @since 0.11
+     */
+    public <T extends R> CompletableFuture<List<T>> queryAll(TypedQuery<T> query, ReadLevel level) {
+        return shards.fromAll(shard -> shard.typed(codecs).query(query, level));
     }
 
     /** Opens a session for commands to any shard. Does not block or contact a host. */

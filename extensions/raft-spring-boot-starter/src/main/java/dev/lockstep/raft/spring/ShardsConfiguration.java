@@ -43,8 +43,7 @@ final class ShardsConfiguration {
 
     private volatile Function<String, GroupClient> groups =
             group -> {
-                throw new NotDone(
-                        NotDone.Reason.REFUSED,
+                throw NotDone.refusedForNow(
                         "the client of the shards has not started; inject Shards or ShardSets");
             };
 
@@ -118,8 +117,7 @@ final class ShardsConfiguration {
     private static GroupClient local(RaftHost host, String name) {
         RaftGroup group = host.group(name);
         if (group == null) {
-            throw new NotDone(
-                    NotDone.Reason.REFUSED,
+            throw NotDone.refusedForNow(
                     "group " + name + " is not open; see the host's findings for the cause");
         }
         return group;

@@ -26,7 +26,7 @@ final class PendingTransfers {
         Waiter<NodeId> waiter = waiting.remove(id);
         if (waiter != null) {
             String text = "leadership was not transferred: " + reason;
-            waiter.fail(new NotDone(NotDone.Reason.REFUSED, text));
+            waiter.fail(NotDone.refusedForNow(text));
         }
     }
 

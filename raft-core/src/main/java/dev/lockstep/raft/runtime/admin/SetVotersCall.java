@@ -182,7 +182,7 @@ final class SetVotersCall {
                 || !(awaited.isEmpty() || (isLate && silent.containsAll(others)))) {
             String text =
                     " did not respond. Start each listed node and check whether it has halted, or leave it out of the list";
-            obstacle = new NotDone(NotDone.Reason.REFUSED, awaited + text);
+            obstacle = NotDone.refusedForNow(awaited + text);
         } else if (others.isEmpty()) {
             succeed(now);
         } else {

@@ -143,8 +143,7 @@ public final class HostDrain {
                             ? "no other voter is reachable, up to date, healthy and not drained;"
                                     + " leadership will move when one is"
                             : "the drain was ended";
-            RaftException stays =
-                    new NotDone(NotDone.Reason.REFUSED, self + " remains the leader: " + cause);
+            RaftException stays = NotDone.refusedForNow(self + " remains the leader: " + cause);
             RaftException unknown =
                     new OutcomeUnknown(self + " stepped down, but no successor was seen in time");
             SortedMap<GroupId, RaftException> kept = new TreeMap<>();

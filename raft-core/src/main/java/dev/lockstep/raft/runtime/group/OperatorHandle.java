@@ -109,8 +109,7 @@ public final class OperatorHandle {
                         open.admin().transfer(peer, untilNanos, waiter);
                     } else {
                         waiter.fail(
-                                new NotDone(
-                                        NotDone.Reason.REFUSED,
+                                NotDone.refusedForNow(
                                         "leadership of group "
                                                 + group.group()
                                                 + " was not transferred to "

@@ -85,13 +85,15 @@ public final class ReplyFields {
         if (isInvalid(reply) && explanation(reply).startsWith(HELD_BACK)) {
             return new HeldBack(explanation(reply));
         }
-        NotDone.Reason reason = NotDone.Reason.REFUSED;
         if (reply.index() == OVERWRITTEN_CODE) {
-            reason = NotDone.Reason.OVERWRITTEN;
-        } else if (reply.index() == LEADER_GONE_CODE) {
-            reason = NotDone.Reason.NO_LEADER;
+            return new NotDone(NotDone.Reason.OVERWRITTEN, explanation(reply));
         }
-        return new NotDone(reason, explanation(reply));
+        if (reply.index() == LEADER_GONE_CODE) {
+            return new NotDone(NotDone.Reason.NO_LEADER, explanation(reply));
+        }
+        return isInvalid(reply)
+                ? new NotDone(NotDone.Reason.REFUSED, explanation(reply))
+                : NotDone.refusedForNow(explanation(reply));
     }
 
     /** Returns whether the state machine's validator refused the command. */

@@ -19,7 +19,7 @@ class ForwardingTest {
     private static final Set<String> DERIVED =
             Set.of(
                     "typed/1",
-                    "typed/2",
+                    "events/1",
                     "read/1",
                     "renewingSession/0",
                     "subscribe/3",

@@ -1,0 +1,11 @@
+package dev.lockstep.raft.node;
+
+/**
+ * A command that declares the type of its result, for {@link TypedClient#execute}. The declaration
+ * is neither stored nor sent. If the state machine returns another type, the caller gets a {@link
+ * ClassCastException} when it uses the result.
+ *
+ * @param <T> the type that the state machine always returns for this command
+ * @since 0.11
+ */
+public interface TypedCommand<T> {}
