@@ -7,7 +7,11 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.node.Codec;
+import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.node.TypedCommand;
+import dev.lockstep.raft.node.TypedQuery;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
@@ -23,6 +27,32 @@ import org.junit.jupiter.api.Tag;
 /** Uses shards as an application's test would. */
 @Tag("slow")
 class TestkitTest {
+    private record Append(long value) implements TypedCommand<Long> {}
+
+    private record Size() implements TypedQuery<Long> {}
+
+    @RaftClusterTest(nodes = 3, simulated = true)
+    void callsReturnTheirDeclaredResults(RaftCluster cluster) throws IOException {
+        for (String node : cluster.nodes()) {
+            Shards.builder("tally", 2).machine(group -> new Tally()).start(cluster.host(node));
+        }
+        Shards shards = Shards.on(cluster.host("n1")).get(0);
+        shards.awaitReady().join();
+        Codec<Append> commands =
+                Codec.of(each -> Payload.of(each.value()), in -> new Append(in.asLong()));
+        Codec<Size> queries = Codec.of(_ -> Payload.EMPTY, _ -> new Size());
+        Codec<Number> counts = Codec.of(_ -> Payload.EMPTY, Payload::asLong);
+        Codec<Number> sizes = Codec.of(_ -> Payload.EMPTY, in -> (long) Tally.parse(in).size());
+        try (var session = shards.typed(new Codecs<>(commands, queries, counts)).openSession()) {
+            long first = session.execute("a", new Append(7)).join();
+            long second = session.execute(new byte[] {'a'}, new Append(8)).join();
+            assertThat(List.of(first, second)).containsExactly(1L, 2L);
+        }
+        List<Long> all =
+                shards.typed(new Codecs<>(commands, queries, sizes)).queryAll(new Size()).join();
+        assertThat(all).containsExactlyInAnyOrder(0L, 2L);
+    }
+
     @RaftClusterTest(nodes = 3, simulated = true)
     void sessionKeepsOrderAndOutlivesAnExpiry(RaftCluster cluster) throws IOException {
         cluster.options(
