@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -360,6 +361,24 @@ public final class RaftCluster implements AutoCloseable {
     }
 
     /**
+     * Runs asynchronous code, such as Kotlin coroutines, and waits for its result like {@link
+     * #join(CompletableFuture)}. The executor runs its tasks in order on the calling thread, until
+     * this method returns. A task may call any method of the cluster. In a simulated cluster,
+     * virtual time advances whenever no task is ready, so the code must not wait for real time or
+     * for other threads.
+     *
+     * @param start starts the code on the given executor, and returns its result
+     * @since 0.11
+     */
+    public <T extends @Nullable Object> T join(
+            Function<Executor, ? extends CompletableFuture<T>> start) {
+        TaskLoop loop = new TaskLoop();
+        CompletableFuture<T> result = start.apply(loop);
+        loop.runUntil(result, environment::join);
+        return result.join();
+    }
+
+    /**
      * Waits until a condition holds.
      *
      * @param what describes the condition in the failure message
@@ -432,7 +451,7 @@ public final class RaftCluster implements AutoCloseable {
      *
      * @throws UncheckedIOException if a host cannot be stopped or a file cannot be deleted
      * @throws AssertionError if a simulated cluster has refused a snapshot, because a restore would
-     *     have changed its state
+     *     have changed its state, or has interrupted a test that waited for it in vain
      */
     @Override
     public void close() {

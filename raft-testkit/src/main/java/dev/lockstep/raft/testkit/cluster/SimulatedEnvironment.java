@@ -346,6 +346,9 @@ final class SimulatedEnvironment implements Environment {
     @Override
     public void close(boolean keep) {
         thread.close();
+        if (thread.wasInterrupted()) {
+            throw new AssertionError("the test was interrupted, because " + TestThread.STUCK);
+        }
         if (unfaithfulSnapshot != null) {
             throw new AssertionError(unfaithfulSnapshot);
         }

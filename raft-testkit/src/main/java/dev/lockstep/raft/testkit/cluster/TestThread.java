@@ -15,26 +15,33 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Drives a simulated cluster on the test's thread while the test waits. Only one thread at a time
  * may use the cluster.
  */
 final class TestThread {
+    private static final Logger LOG = LoggerFactory.getLogger(TestThread.class);
     private static final long LONGEST_WAIT_NANOS = TimeUnit.MINUTES.toNanos(10);
     private static final Duration WATCHDOG_INTERVAL = Duration.ofSeconds(2);
 
     /** The error for a wait that does not advance virtual time. */
     static final String STUCK =
             "virtual time does not advance while the test waits for a future that did"
-                    + " not come from the cluster, such as CompletableFuture.allOf(...); "
-                    + "wait with RaftCluster.join(...)";
+                    + " not come from the cluster, such as CompletableFuture.allOf(...), or for a"
+                    + " callback, as with a latch or Kotlin's await(); wait with"
+                    + " RaftCluster.join(...) or waitUntil(...). In Kotlin, replace runBlocking or"
+                    + " runTest with cluster.join { CoroutineScope(it.asCoroutineDispatcher())"
+                    + ".future { ... } }";
 
     private final VirtualTime time;
     private final Runnable stuck;
     private final long watchdogMillis;
     private final ReentrantLock turn = new ReentrantLock();
     private final BlockedWaitDetector detector = new BlockedWaitDetector();
+    private final CallbackWaitDetector callbacks = new CallbackWaitDetector();
 
     /** The thread that holds the lock; null if it is free or held by the watchdog. */
     private volatile @Nullable Thread user;
@@ -63,7 +70,11 @@ final class TestThread {
     private long turns;
     private boolean passing;
     private boolean closed;
-    private volatile boolean blocked;
+    private volatile boolean sawCallbackWait;
+    private volatile boolean interrupted;
+
+    /** The thread that the watchdog has found blocked. */
+    private volatile @Nullable Thread released;
 
     /**
      * @param stuck releases a test that is blocked on a future that cannot complete
@@ -189,12 +200,19 @@ final class TestThread {
 
     /** Returns whether the watchdog had to release the test. */
     boolean wasBlocked() {
-        return blocked;
+        return released != null;
+    }
+
+    /** Returns whether the watchdog had to interrupt the test, which told it no reason. */
+    boolean wasInterrupted() {
+        return interrupted;
     }
 
     /** Returns advice for a failed test that waited long without being released, or nothing. */
     String waitAdvice() {
-        return !blocked && detector.sawLongWait() ? "if a wait timed out: " + STUCK + "; " : "";
+        return !wasBlocked() && (detector.sawLongWait() || sawCallbackWait)
+                ? "if a wait timed out: " + STUCK + "; "
+                : "";
     }
 
     void close() {
@@ -217,17 +235,39 @@ final class TestThread {
                 if (closed) {
                     return;
                 }
-                if (last != null && detector.check(last, turns, !pending.isEmpty())) {
-                    blocked = true; // first, because the released test reads it
-                    failAll();
-                    stuck.run();
+                if (released != null) {
+                    interruptIfStillWaiting(released);
                     return;
+                }
+                if (last != null) {
+                    check(last);
                 }
             } finally {
                 turn.unlock();
             }
         }
         scheduleWatchdog();
+    }
+
+    private void check(Thread caller) {
+        int waited = callbacks.check(caller, turns, !pending.isEmpty());
+        if (detector.check(caller, turns, !pending.isEmpty())
+                || waited >= BlockedWaitDetector.MAX_WAITING_CHECKS) {
+            released = caller; // first, because the released test reads it
+            failAll();
+            stuck.run();
+        } else if (waited > 0 && !sawCallbackWait) {
+            sawCallbackWait = true;
+            LOG.warn("If the test hangs: {}", STUCK);
+        }
+    }
+
+    /** The failure of a call does not end a wait whose callback handles only success. */
+    private void interruptIfStillWaiting(Thread caller) {
+        if (callbacks.isInSameWait(caller)) {
+            interrupted = true;
+            callbacks.interrupt(caller);
+        }
     }
 
     private void failAll() {
