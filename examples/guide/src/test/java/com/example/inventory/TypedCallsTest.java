@@ -29,6 +29,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Calls that declare their results, decoded events, and which failures are worth a retry. */
+@SuppressWarnings("SameNameButDifferent") // stored names must be equal
 class TypedCallsTest {
     private static final Codecs<Change, Size, Result> CODECS =
             JsonCodecs.of(Change.class, Size.class, Result.class);
