@@ -169,7 +169,7 @@ class CallbackWaitTest {
                             worker.submit(() -> call().isDone()).get();
                             ready = true;
                             while (!Thread.interrupted()) {
-                                Thread.yield();
+                                Thread.onSpinWait();
                             }
                             return true;
                         });
