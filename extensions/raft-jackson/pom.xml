@@ -20,6 +20,7 @@
         <!-- Jackson 2, which Spring Boot 3.5 and 4 both manage. Jackson 3 shares its annotations. -->
         <jackson-core.version>2.23.1</jackson-core.version>
         <jackson-annotations.version>2.23</jackson-annotations.version>
+        <kotlin.version>2.5.0</kotlin.version>
     </properties>
 
     <dependencies>
@@ -36,6 +37,12 @@
             <groupId>com.fasterxml.jackson.core</groupId>
             <artifactId>jackson-annotations</artifactId>
             <version>${jackson-annotations.version}</version>
+        </dependency>
+        <dependency>
+            <groupId>org.jetbrains.kotlin</groupId>
+            <artifactId>kotlin-metadata-jvm</artifactId>
+            <version>${kotlin.version}</version>
+            <optional>true</optional>
         </dependency>
         <dependency>
             <groupId>dev.lockstep</groupId>
@@ -67,6 +74,7 @@
                                         <include>dev.lockstep:raft-core</include>
                                         <include>com.fasterxml.jackson.core:jackson-core</include>
                                         <include>com.fasterxml.jackson.core:jackson-annotations</include>
+                                        <include>org.jetbrains.kotlin:kotlin-metadata-jvm</include>
                                         <include>org.jspecify:jspecify:*:jar:provided</include>
                                         <include>*:*:*:*:test</include>
                                     </includes>
@@ -97,6 +105,38 @@
                     <scope>test</scope>
                 </dependency>
             </dependencies>
+        </profile>
+        <profile>
+            <!-- The tests in Kotlin, with CI=true or -Pkotlin. Other builds need no Kotlin compiler. -->
+            <id>kotlin</id>
+            <activation>
+                <property>
+                    <name>env.CI</name>
+                    <value>true</value>
+                </property>
+            </activation>
+            <build>
+                <plugins>
+                    <plugin>
+                        <groupId>org.jetbrains.kotlin</groupId>
+                        <artifactId>kotlin-maven-plugin</artifactId>
+                        <version>${kotlin.version}</version>
+                        <executions>
+                            <execution>
+                                <goals>
+                                    <goal>test-compile</goal>
+                                </goals>
+                                <configuration>
+                                    <sourceDirs>
+                                        <sourceDir>src/test/kotlin</sourceDir>
+                                    </sourceDirs>
+                                    <jvmTarget>${maven.compiler.release}</jvmTarget>
+                                </configuration>
+                            </execution>
+                        </executions>
+                    </plugin>
+                </plugins>
+            </build>
         </profile>
     </profiles>
 </project>

@@ -148,7 +148,8 @@ final class CodeFiles {
         CodeSource source = type.getProtectionDomain().getCodeSource();
         if (source != null && source.getLocation() != null) {
             addUrl(source.getLocation().toString(), loader, true);
-        } else if (type.isRecord()) { // other classes may be generated proxies
+        } else if (type.isRecord()
+                || KotlinClasses.isKotlin(type)) { // other classes may be generated proxies
             addUnknown(type.getName(), loader);
         }
     }

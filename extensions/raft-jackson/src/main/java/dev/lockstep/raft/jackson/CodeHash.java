@@ -58,7 +58,11 @@ final class CodeHash {
     private void add(Shape shape) {
         if (shape instanceof RecordShape record) {
             parts.add(name(record.type()));
-        } else if (shape instanceof ScalarShape<?> scalar) {
+        } else if (shape instanceof ScalarShape<?> declared) {
+            ScalarShape<?> scalar = declared.stored();
+            if (!scalar.equals(declared)) { // a value class can check its value
+                parts.add(name(declared.type()));
+            }
             if (scalar.isValueType()) {
                 parts.add(name(scalar.type()) + describe(scalar.parser(), 0));
             } else if (scalar.type() == Currency.class) { // a file can add to those of the JDK
@@ -97,7 +101,7 @@ final class CodeHash {
                     .toString();
         }
         Class<?> type = value.getClass();
-        if (!(value instanceof Function || type.isHidden() || type.isRecord())) {
+        if (!(value instanceof Function || type.isHidden() || Structure.isRecordLike(type))) {
             // A captured service holds objects that change, and differ on each host.
             return name(type);
         }

@@ -140,8 +140,11 @@ final class FormatChanges {
             String omitted = OmittedValues.of(record, component);
             if (omitted.equals(OmittedValues.REQUIRED) || omitted.equals(OmittedValues.REFUSED)) {
                 add(
-                        "%s is missing from earlier data, and an omitted value is %s. Declare it as Optional"
-                                .formatted(placeOf(record, component), omitted),
+                        "%s is missing from earlier data, and an omitted value is %s. Declare it as %s"
+                                .formatted(
+                                        placeOf(record, component),
+                                        omitted,
+                                        Absence.optionalIn(record.type())),
                         true);
             }
         }

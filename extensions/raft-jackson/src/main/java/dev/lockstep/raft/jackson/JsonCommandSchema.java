@@ -121,7 +121,7 @@ final class JsonCommandSchema implements CommandSchema {
                 return named(isRecord ? "component" : "type", in.currentName());
             }
             present.add(member.required());
-            if (in.nextToken() != JsonToken.VALUE_NULL || member.required() != 0) {
+            if (in.nextToken() != JsonToken.VALUE_NULL || member.required() > 0) {
                 String part = check(graph, graph.nodes().get(member.node()), in);
                 if (part != null) {
                     return part;
@@ -168,6 +168,9 @@ final class JsonCommandSchema implements CommandSchema {
     private static @Nullable String checkItem(
             SchemaGraph graph, Node collection, String item, JsonParser in) throws IOException {
         Member member = Objects.requireNonNull(collection.members().get(item));
+        if (member.required() < 0 && in.currentToken() == JsonToken.VALUE_NULL) {
+            return null;
+        }
         return check(graph, graph.nodes().get(member.node()), in);
     }
 

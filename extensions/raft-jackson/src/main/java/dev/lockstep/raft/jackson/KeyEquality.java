@@ -1,6 +1,5 @@
 package dev.lockstep.raft.jackson;
 
-import java.lang.reflect.Modifier;
 import java.util.HashSet;
 import java.util.Set;
 
@@ -22,8 +21,7 @@ final class KeyEquality {
             return false;
         }
         if (shape instanceof RecordShape record) {
-            return !(overrides(record.type(), "equals", Object.class)
-                            && overrides(record.type(), "hashCode"))
+            return !(record.overrides("equals") && record.overrides("hashCode"))
                     && record.components().stream()
                             .anyMatch(component -> comparesIdentity(component.shape(), seen));
         }
@@ -43,14 +41,5 @@ final class KeyEquality {
                     || (values != null && comparesIdentity(values, seen));
         }
         return shape.equals(ScalarShape.builtIn(byte[].class));
-    }
-
-    /** The compiler generates a record's methods as final. */
-    private static boolean overrides(Class<?> record, String name, Class<?>... parameters) {
-        try {
-            return !Modifier.isFinal(record.getMethod(name, parameters).getModifiers());
-        } catch (NoSuchMethodException e) {
-            throw new IllegalStateException(e);
-        }
     }
 }

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class OmittedValues {
     static final String REQUIRED = "required";
     static final String REFUSED = "refused by the constructor";
+    static final String DEFAULT = "its default";
     static final String REPLACED = "replaced by the constructor";
 
     /** Ends the examples of recursive types. */
@@ -42,6 +43,9 @@ final class OmittedValues {
 
     /** Returns one of the constants, or a word for the value, such as "zero". */
     static String of(RecordShape record, Component component) {
+        if (component.absence().meaning() == Absence.Meaning.DEFAULT) {
+            return component.isRequired() ? REQUIRED : DEFAULT;
+        }
         Object empty = emptyOf(component);
         if (empty == null && !component.nullable()) {
             return REQUIRED;
@@ -72,11 +76,11 @@ final class OmittedValues {
 
     /** Returns whether a release with this result of {@link #of} can leave the component out. */
     static boolean canBeOmitted(String omitted) {
-        return !List.of(REQUIRED, REFUSED, REPLACED).contains(omitted);
+        return !List.of(REQUIRED, REFUSED, REPLACED, DEFAULT).contains(omitted);
     }
 
     private static @Nullable Object emptyOf(Component component) {
-        return component.nullable() ? null : component.shape().empty();
+        return component.whenAbsent(null);
     }
 
     private static boolean isEmpty(Component component, @Nullable Object value) {
@@ -112,7 +116,7 @@ final class OmittedValues {
         @Nullable Object[] values = new Object[record.components().size()];
         for (int i = 0; i < values.length; i++) {
             Component component = record.components().get(i);
-            boolean required = !component.nullable() && emptyOf(component) == null;
+            boolean required = component.isRequired();
             Object example = empty && !required ? null : example(component.shape(), depth);
             if (example == null && required) {
                 return null;

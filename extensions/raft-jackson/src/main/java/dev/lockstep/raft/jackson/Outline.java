@@ -55,7 +55,8 @@ record Outline(Map<String, Integer> roots, List<Node> nodes) {
     }
 
     static String kindOf(Shape shape) {
-        if (shape instanceof ScalarShape<?> scalar) {
+        if (shape instanceof ScalarShape<?> declared) {
+            ScalarShape<?> scalar = declared.stored();
             if (scalar.isValueType()) {
                 return VALUE_TYPE;
             }
@@ -101,8 +102,8 @@ record Outline(Map<String, Integer> roots, List<Node> nodes) {
             subtypes.forEach(
                     (name, type) -> members.add(new Member(name, add(type, positions), "")));
         } else if (shape instanceof ScalarShape<?> scalar && kindOf(shape).equals(ENUM)) {
-            for (Object constant : scalar.type().getEnumConstants()) {
-                members.add(new Member(scalar.text(constant), position, ""));
+            for (Object constant : scalar.stored().type().getEnumConstants()) {
+                members.add(new Member(scalar.stored().text(constant), position, ""));
             }
         }
         contentOf(shape)

@@ -23,6 +23,7 @@ import java.util.Base64;
 import java.util.Comparator;
 import java.util.Currency;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
@@ -129,6 +130,11 @@ final class ScalarShape<T> extends Shape {
     /** Null unless this is an enum. */
     private @Nullable StoredNames<T> constants;
 
+    /** For a boxed Kotlin value class, the shape of its underlying value. Otherwise this one. */
+    private ScalarShape<?> stored = this;
+
+    private Function<Object, Object> unbox = Function.identity();
+
     private ScalarShape(
             Class<T> type,
             Syntax syntax,
@@ -156,7 +162,7 @@ final class ScalarShape<T> extends Shape {
 
     /** Returns the shape of an enum, which is stored by name and ordered as in an EnumSet. */
     static <T> Shape ofEnum(Class<T> type) {
-        var unused = JacksonAnnotations.inspect(type);
+        var unused = JacksonAnnotations.inspect(type, List.of());
         StoredNames<T> constants = new StoredNames<>("constant", type);
         Map<T, String> names = new HashMap<>();
         for (T constant : type.getEnumConstants()) {
@@ -174,6 +180,46 @@ final class ScalarShape<T> extends Shape {
                         null);
         shape.constants = constants;
         return shape;
+    }
+
+    /**
+     * Returns the shape of a Kotlin value class that has the bytes, the order and the hash of its
+     * underlying value, or null unless that is an immutable scalar and never null.
+     */
+    static <T> @Nullable Shape ofValueClass(Class<T> type, RecordShape record) {
+        RecordShape.Component only = record.components().getFirst();
+        if (!(only.shape() instanceof ScalarShape<?> inner)
+                || inner.type.isArray()
+                || only.absence().allowsNull()) {
+            return null;
+        }
+        Function<Object, Object> unbox = KotlinClasses.unboxer(type);
+        ScalarShape<T> shape =
+                new ScalarShape<>(
+                        type,
+                        inner.syntax,
+                        text -> type.cast(record.create(new Object[] {inner.parse.apply(text)})),
+                        value -> inner.canonicalText(unbox.apply(value)),
+                        (a, b) -> inner.compareValues(unbox.apply(a), unbox.apply(b)),
+                        null);
+        shape.stored = inner.stored;
+        shape.unbox = unbox.andThen(inner.unbox);
+        return shape;
+    }
+
+    /** Returns the shape of what is written, which differs only for a value class. */
+    ScalarShape<?> stored() {
+        return stored;
+    }
+
+    /** Returns a value as {@link #stored} describes it. */
+    @SuppressWarnings("ReferenceEquality") // spares all other scalars the call
+    Object unboxed(Object value) {
+        return stored == this ? value : unbox.apply(value);
+    }
+
+    private String canonicalText(Object value) {
+        return format.apply(type.cast(value));
     }
 
     @SuppressWarnings("EnumOrdinal") // the declared order is the one that applications expect
@@ -230,7 +276,9 @@ final class ScalarShape<T> extends Shape {
     /** Returns the text of a value in the state. */
     String text(Object value) {
         // The logic can see how a URI is spelled, so the state keeps the spelling.
-        return type == URI.class ? value.toString() : format.apply(type.cast(value));
+        return stored.type == URI.class
+                ? unboxed(value).toString()
+                : format.apply(type.cast(value));
     }
 
     Function<String, T> parser() {
@@ -333,7 +381,8 @@ final class ScalarShape<T> extends Shape {
         }
         T value = parse.apply(in.getText());
         if (purpose == Purpose.REQUEST
-                && value instanceof BigDecimal decimal
+                && syntax == Syntax.DECIMAL
+                && unboxed(value) instanceof BigDecimal decimal
                 && Math.abs((long) decimal.scale()) > MAX_REQUEST_SCALE
                 // Another spelling cannot come from the encoder.
                 && (purpose.isLimited() || !decimal.toString().equals(in.getText()))) {

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The text is {@code ["json/1", node...]}, with the root first. A node is its kind and its
  * members: {@code ["record", "amount", 2, 1, "item", 3, 0]}. A member is a stored name or an alias,
  * the index of its node, and for a record either the number of a required component, which its
- * aliases share, or 0. The kind of a built-in value is its simple class name.
+ * aliases share, or 0. A negative number also allows null, as does -1 for the items of a
+ * collection. The kind of a built-in value is its simple class name.
  */
 record SchemaGraph(List<Node> nodes) {
     static final String RECORD = "record";
@@ -89,27 +90,33 @@ record SchemaGraph(List<Node> nodes) {
                 for (var named : record.positions().all().entrySet()) {
                     RecordShape.Component component = record.components().get(named.getValue());
                     int required = 0;
-                    if (!component.nullable() && component.shape().empty() == null) {
+                    if (component.isRequired()) {
                         int next = numbers.size() + 1;
                         required = numbers.computeIfAbsent(named.getValue(), position -> next);
+                        required *= component.absence().allowsNull() ? -1 : 1;
                     }
                     members.put(named.getKey(), new Member(indexOf(component.shape()), required));
                 }
                 return RECORD;
             } else if (shape instanceof SealedShape sealed) {
-                sealed.byName().all().forEach((name, type) -> members.put(name, member(type)));
+                sealed.byName()
+                        .all()
+                        .forEach((name, type) -> members.put(name, member(type, false)));
                 return SEALED;
             } else if (shape instanceof SequenceShape sequence) {
-                members.put(VALUE, member(sequence.elements()));
+                members.put(VALUE, member(sequence.elements(), sequence.hasNullableElements()));
                 return ARRAY;
             } else if (shape instanceof KeyedShape keyed) {
                 Shape values = keyed.values();
-                members.put(values == null ? VALUE : KEY, member(keyed.keys()));
+                members.put(
+                        values == null ? VALUE : KEY,
+                        member(keyed.keys(), keyed.hasNullableKeys()));
                 if (values != null) {
-                    members.put(VALUE, member(values));
+                    members.put(VALUE, member(values, keyed.hasNullableValues()));
                 }
                 return values == null ? ARRAY : MAP;
-            } else if (shape instanceof ScalarShape<?> scalar) {
+            } else if (shape instanceof ScalarShape<?> declared) {
+                ScalarShape<?> scalar = declared.stored();
                 StoredNames<?> constants = scalar.constants();
                 if (constants == null) {
                     return scalar.isBuiltIn() ? scalar.type().getSimpleName() : TEXT;
@@ -120,8 +127,8 @@ record SchemaGraph(List<Node> nodes) {
             return "any";
         }
 
-        private Member member(Shape shape) {
-            return new Member(indexOf(shape), 0);
+        private Member member(Shape shape, boolean nullable) {
+            return new Member(indexOf(shape), nullable ? -1 : 0);
         }
     }
 

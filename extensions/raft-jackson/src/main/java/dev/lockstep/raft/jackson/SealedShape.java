@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /** One of a closed set of records and enums, as {@code {"StoredName":value}}. */
@@ -20,15 +21,16 @@ final class SealedShape extends Shape {
         this.byName = new StoredNames<>("type", type);
     }
 
-    /** Adds a record or an enum, or all that a sealed interface permits at any depth. */
-    void add(Class<?> subtype, Shapes shapes) {
+    /** Adds a record or an enum, or all that a sealed type permits at any depth. */
+    void add(DeclaredType declared, Shapes shapes) {
+        Class<?> subtype = (Class<?>) declared.raw();
         Shapes.refuseClassNames(subtype, type.getName());
-        if (subtype.isInterface() && subtype.isSealed()) {
-            for (Class<?> permitted : subtype.getPermittedSubclasses()) {
-                add(permitted, shapes);
-            }
-        } else if (!byClass.containsKey(subtype)) {
-            Shape shape = shapes.of(subtype, type.getName());
+        List<Class<?>> permitted = Shapes.subtypesOf(subtype);
+        for (Class<?> each : permitted) {
+            add(KotlinClasses.subtypeOf(declared, each), shapes);
+        }
+        if (permitted.isEmpty() && !byClass.containsKey(subtype)) {
+            Shape shape = shapes.of(declared, type.getName());
             byClass.put(subtype, new Subtype(byName.add(subtype, shape), shape));
         }
     }

@@ -18,14 +18,20 @@ import org.jspecify.annotations.Nullable;
 final class SequenceShape extends Shape {
     private final Shape elements;
     private final boolean queue;
+    private final boolean nullableElements;
 
-    SequenceShape(Shape elements, boolean queue) {
+    SequenceShape(Shape elements, boolean queue, boolean nullableElements) {
+        this.nullableElements = nullableElements;
         this.elements = elements;
         this.queue = queue;
     }
 
     Shape elements() {
         return elements;
+    }
+
+    boolean hasNullableElements() {
+        return nullableElements;
     }
 
     boolean isQueue() {
@@ -36,7 +42,7 @@ final class SequenceShape extends Shape {
     void writeValue(Object value, JsonGenerator out, Purpose purpose) throws IOException {
         out.writeStartArray();
         for (Object element : inOrder(value)) {
-            elements.write(element, out, purpose);
+            elements.write(element, out, purpose, nullableElements);
         }
         out.writeEndArray();
     }
@@ -50,7 +56,11 @@ final class SequenceShape extends Shape {
                         ? counterpart.iterator()
                         : Collections.emptyIterator();
         while (in.nextToken() != JsonToken.END_ARRAY) {
-            sequence.add(elements.read(in, purpose, initial.hasNext() ? initial.next() : null));
+            sequence.add(
+                    elements.read(
+                            in,
+                            allowingNull(nullableElements, in, purpose),
+                            initial.hasNext() ? initial.next() : null));
         }
         return sequence;
     }

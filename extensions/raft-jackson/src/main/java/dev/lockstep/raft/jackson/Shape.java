@@ -67,6 +67,17 @@ abstract class Shape implements Comparator<@Nullable Object> {
         }
     }
 
+    /** Writes a value whose declared type may allow null, whatever the purpose. */
+    final void write(@Nullable Object value, JsonGenerator out, Purpose purpose, boolean nullable)
+            throws IOException {
+        write(value, out, nullable && value == null ? Purpose.RESULT : purpose);
+    }
+
+    /** Returns the purpose for which to read the current value, if its type may allow null. */
+    static Purpose allowingNull(boolean nullable, JsonParser in, Purpose purpose) {
+        return nullable && in.currentToken() == JsonToken.VALUE_NULL ? Purpose.RESULT : purpose;
+    }
+
     final @Nullable Object read(JsonParser in, Purpose purpose) throws IOException {
         return read(in, purpose, null);
     }

@@ -92,7 +92,7 @@ final class StateDigest {
     }
 
     private static long ofScalarType(Layout layout) {
-        ScalarShape<?> scalar = (ScalarShape<?>) layout.shape;
+        ScalarShape<?> scalar = ((ScalarShape<?>) layout.shape).stored();
         Object[] constants = scalar.type().getEnumConstants();
         return constants == null
                 ? ofText(scalar.type().getSimpleName())
@@ -218,7 +218,9 @@ final class StateDigest {
     }
 
     /** Hashes the stored text, or for common types the numbers that determine it. */
-    private long ofLeaf(Shape shape, Object value) {
+    private long ofLeaf(Shape shape, Object declared) {
+        ScalarShape<?> scalar = (ScalarShape<?>) shape;
+        Object value = scalar.unboxed(declared);
         if (value instanceof Long || value instanceof Integer) {
             return ((Number) value).longValue();
         } else if (value instanceof Instant instant) {
@@ -231,7 +233,7 @@ final class StateDigest {
             work += digits.length / Long.BYTES;
             return combine(decimal.scale(), ofBytes(digits));
         }
-        String text = ((ScalarShape<?>) shape).text(value);
+        String text = scalar.stored().text(value);
         work += text.length() / Long.BYTES;
         return ofText(text);
     }

@@ -85,7 +85,9 @@ final class StatePath {
             return constant.name();
         }
         if (keys.kind != Layout.Kind.SCALAR) {
-            return key instanceof Record ? key.getClass().getSimpleName() + "(...)" : "...";
+            return Structure.isRecordLike(key.getClass())
+                    ? key.getClass().getSimpleName() + "(...)"
+                    : "...";
         }
         String text = ((ScalarShape<?>) keys.shape).text(key);
         if (text.length() > MAX_KEY_LENGTH) {

@@ -1,10 +1,8 @@
 package dev.lockstep.raft.jackson;
 
 import java.lang.reflect.Field;
-import java.lang.reflect.Modifier;
 import java.math.BigDecimal;
 import java.math.BigInteger;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -300,17 +298,12 @@ final class ValuePool {
     }
 
     private static Traits traitsOf(Class<?> type) {
-        if (!type.isRecord()) {
+        if (!Structure.isRecordLike(type) && !KotlinClasses.isValueClass(type)) {
             return new Traits(kindOf(type), List.of());
         }
-        List<Field> fields = new ArrayList<>();
-        for (Field field : type.getDeclaredFields()) {
-            if (!Modifier.isStatic(field.getModifiers())) {
-                if (!field.trySetAccessible()) {
-                    return new Traits(Kind.OTHER_SCALAR, List.of()); // a library's value type
-                }
-                fields.add(field);
-            }
+        List<Field> fields = Structure.fieldsOf(type);
+        if (!fields.stream().allMatch(Field::trySetAccessible)) {
+            return new Traits(Kind.OTHER_SCALAR, List.of()); // a library's value type
         }
         return new Traits(Kind.RECORD, fields);
     }

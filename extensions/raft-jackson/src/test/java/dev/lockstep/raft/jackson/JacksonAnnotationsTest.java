@@ -87,9 +87,6 @@ class JacksonAnnotationsTest {
         }
     }
 
-    @kotlin.Metadata
-    static final class DataClass {}
-
     private static List<String> warningsOfTwoStarts(Class<?> type) {
         LoggedLines events = new LoggedLines(JsonCodecs.class, Level.WARN);
         try (events) {
@@ -143,10 +140,5 @@ class JacksonAnnotationsTest {
         assertThat(warningsOfTwoStarts(Swapped.class)).hasSize(2);
         Codec<Swapped> codec = JsonCodecs.of(Swapped.class);
         assertThat(codec.decode(codec.encode(new Swapped(1, 2)))).isEqualTo(new Swapped(1, 2));
-    }
-
-    @Test
-    void errorForAKotlinClassNamesJvmRecord() {
-        assertThatThrownBy(() -> JsonCodecs.of(DataClass.class)).hasMessageContaining("@JvmRecord");
     }
 }

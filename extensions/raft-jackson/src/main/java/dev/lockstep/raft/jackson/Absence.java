@@ -1,0 +1,139 @@
+package dev.lockstep.raft.jackson;
+
+import dev.lockstep.raft.jackson.KotlinDefaults.Default;
+import java.lang.reflect.Field;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What it means that a document lacks a component, and whether the writer may leave it out.
+ *
+ * <p>A component without a default is omitted when it is zero, empty or null. A document that lacks
+ * such a component thus does not show whether it was zero or did not exist yet. That is harmless
+ * unless Kotlin gives it another default. It is then always written, and its absence is an error,
+ * because either reading could be wrong.
+ *
+ * @param value the value of {@link Meaning#DEFAULT}
+ * @param omitted whether the null or empty value that absence means is left out
+ * @param allowsNull whether the value may be null, even in a request
+ */
+record Absence(Meaning meaning, @Nullable Object value, boolean omitted, boolean allowsNull) {
+    enum Meaning {
+        /** The shape's empty value. The component is required if there is none. */
+        EMPTY,
+        NULL,
+        /** A constant default, of a component that no writer omits. */
+        DEFAULT,
+        /** An error: a writer may have omitted an empty value, but the default is another. */
+        AMBIGUOUS
+    }
+
+    static Absence of(Structure.Part part, Shape shape, Purpose purpose, String place) {
+        boolean annotated = isAnnotatedNullable(part.field());
+        boolean allowsNull = annotated || part.type().nullable();
+        Default initializer = part.initializer();
+        if (shape instanceof OptionalShape) {
+            if (allowsNull) {
+                throw refused(
+                        place,
+                        "null and an empty Optional would be stored alike. Remove "
+                                + (annotated ? "@Nullable" : "the Optional"));
+            } else if (initializer != null && !isEmpty(initializer, shape)) {
+                throw refused(place, "an Optional must be empty by default. Use a nullable type");
+            }
+        }
+        // The shape of a key may be incomplete, so this must not create an empty set or map.
+        boolean hasEmpty = shape instanceof KeyedShape || shape.empty() != null;
+        // Release 0.10 did not see Kotlin's question marks. It omitted an empty "List<T>?", and it
+        // cannot read a state, result or event that omits the null of a "String?".
+        boolean meansNull = annotated || (allowsNull && !hasEmpty);
+        if (initializer == null
+                || (meansNull
+                        ? initializer.constant() && initializer.value() == null
+                        : isEmpty(initializer, shape))) {
+            return meansNull
+                    ? new Absence(Meaning.NULL, null, annotated || purpose == Purpose.REQUEST, true)
+                    : new Absence(Meaning.EMPTY, null, true, allowsNull);
+        }
+        boolean omittable = hasEmpty || meansNull;
+        if (!omittable || purpose == Purpose.RESULT) {
+            if (initializer.constant() && initializer.value() == null) {
+                return new Absence(Meaning.NULL, null, false, true);
+            }
+            Object value = initializer.value();
+            boolean usable = value != null && fits(part.field(), value);
+            return new Absence(Meaning.DEFAULT, usable ? value : null, false, allowsNull);
+        }
+        if (part.field().getDeclaringClass().isRecord() && (hasEmpty || annotated)) {
+            throw refused(
+                    place,
+                    "release 0.10 omitted zero, false and empty values of a @JvmRecord class, so"
+                            + " data without this property may mean either such a value or its"
+                            + " default. "
+                            + ambiguityRemedy()
+                            + ". If no data has been stored yet, remove @JvmRecord instead");
+        }
+        return new Absence(Meaning.AMBIGUOUS, null, false, allowsNull);
+    }
+
+    /** Returns the advice for a document that lacks a required component of a class. */
+    String remedy(Class<?> owner) {
+        if (meaning == Meaning.AMBIGUOUS) {
+            return "It was either zero, false, empty or null, or did not exist yet, so its default"
+                    + " may be wrong. "
+                    + ambiguityRemedy();
+        }
+        return (meaning == Meaning.DEFAULT
+                        ? "Its default is not a constant, so it could differ between replicas. "
+                        : "")
+                + "If it was added after this value was written, declare it as "
+                + optionalIn(owner);
+    }
+
+    static String optionalIn(Class<?> owner) {
+        return KotlinClasses.isKotlin(owner)
+                ? "nullable with the default null, or as a collection that is empty by default"
+                : "Optional";
+    }
+
+    private static String ambiguityRemedy() {
+        return "If the property is not new, remove its default. If it is new, declare it like"
+                + " \"val limit: Int? = null\" and use \"limit ?: 3\", or make it empty by default";
+    }
+
+    /** The compiler passes the default of some value classes boxed. */
+    private static boolean fits(Field field, Object value) {
+        return field.getType().isPrimitive() || field.getType().isInstance(value);
+    }
+
+    private static boolean isEmpty(Default initializer, Shape shape) {
+        return switch (initializer.value()) {
+            case null -> false;
+            case Object value when shape instanceof ScalarShape<?> -> value.equals(shape.empty());
+            case Collection<?> items when !(shape instanceof RecordShape) -> items.isEmpty();
+            case Map<?, ?> entries when !(shape instanceof RecordShape) -> entries.isEmpty();
+            case Optional<?> optional -> optional.isEmpty();
+            default -> false;
+        };
+    }
+
+    private static boolean isAnnotatedNullable(Field field) {
+        return !field.getType().isPrimitive()
+                && Stream.concat(
+                                Stream.of(field.getAnnotations()),
+                                Stream.of(field.getAnnotatedType().getAnnotations()))
+                        .anyMatch(
+                                annotation ->
+                                        annotation
+                                                .annotationType()
+                                                .getSimpleName()
+                                                .equals("Nullable"));
+    }
+
+    private static IllegalArgumentException refused(String place, String reason) {
+        return new IllegalArgumentException("cannot store " + place + ": " + reason);
+    }
+}
