@@ -301,15 +301,24 @@ class EnvironmentSettingsTest {
 
     @Test
     void onlyAFileClearsAGuard() {
+        String key = "tls.key-store";
+        override("file", "lockstep." + key, "${SECRET}");
+        withEachAccident(
+                key, () -> assertThatThrownBy(this::load).hasMessageContainingAll(key, "guard"));
+        override("dev", "lockstep." + key, "");
+        assertThat(load().tls()).isEmpty();
+    }
+
+    @Test
+    void noSourceClearsAToken() {
+        String key = "client-server.token";
+        Runnable isRefused =
+                () -> assertThatThrownBy(this::load).hasMessageContainingAll(key, "is empty");
         override("port", "lockstep.client-server.listen", "127.0.0.1:0");
-        for (String key : List.of("client-server.token", "tls.key-store")) {
-            override("file", "lockstep." + key, "${SECRET}");
-            withEachAccident(
-                    key,
-                    () -> assertThatThrownBy(this::load).hasMessageContainingAll(key, "guard"));
-            override("dev", "lockstep." + key, "");
-            assertThat(load().tls()).isEmpty();
-        }
+        override("file", "lockstep." + key, "${SECRET}");
+        withEachAccident(key, isRefused);
+        override("dev", "lockstep." + key, "");
+        isRefused.run();
     }
 
     @Test
