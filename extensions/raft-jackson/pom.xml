@@ -131,6 +131,8 @@
                                         <sourceDir>src/test/kotlin</sourceDir>
                                     </sourceDirs>
                                     <jvmTarget>${maven.compiler.release}</jvmTarget>
+                                    <!-- It would outlive the build. -->
+                                    <useDaemon>false</useDaemon>
                                 </configuration>
                             </execution>
                         </executions>

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A component without a default is omitted when it is zero, empty or null. A document that lacks
  * such a component thus does not show whether it was zero or did not exist yet. That is harmless
  * unless Kotlin gives it another default. It is then always written, and its absence is an error,
- * because either reading could be wrong.
+ * because either reading could be wrong. That includes results, whose zeros release 0.10 omitted.
  *
  * @param value the value of {@link Meaning#DEFAULT}
  * @param omitted whether the null or empty value that absence means is left out
@@ -58,14 +58,11 @@ record Absence(Meaning meaning, @Nullable Object value, boolean omitted, boolean
                     ? new Absence(Meaning.NULL, null, annotated || purpose == Purpose.REQUEST, true)
                     : new Absence(Meaning.EMPTY, null, true, allowsNull);
         }
-        boolean omittable = hasEmpty || meansNull;
-        if (!omittable || purpose == Purpose.RESULT) {
-            if (initializer.constant() && initializer.value() == null) {
-                return new Absence(Meaning.NULL, null, false, true);
-            }
+        if (!hasEmpty && !meansNull) {
             Object value = initializer.value();
-            boolean usable = value != null && fits(part.field(), value);
-            return new Absence(Meaning.DEFAULT, usable ? value : null, false, allowsNull);
+            // The compiler passes the default of some value classes boxed.
+            boolean usable = value != null && part.field().getType().isInstance(value);
+            return new Absence(Meaning.DEFAULT, usable ? value : null, false, false);
         }
         if (part.field().getDeclaringClass().isRecord() && (hasEmpty || annotated)) {
             throw refused(
@@ -102,11 +99,6 @@ record Absence(Meaning meaning, @Nullable Object value, boolean omitted, boolean
     private static String ambiguityRemedy() {
         return "If the property is not new, remove its default. If it is new, declare it like"
                 + " \"val limit: Int? = null\" and use \"limit ?: 3\", or make it empty by default";
-    }
-
-    /** The compiler passes the default of some value classes boxed. */
-    private static boolean fits(Field field, Object value) {
-        return field.getType().isPrimitive() || field.getType().isInstance(value);
     }
 
     private static boolean isEmpty(Default initializer, Shape shape) {

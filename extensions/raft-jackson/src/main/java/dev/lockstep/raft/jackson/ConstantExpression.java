@@ -16,9 +16,12 @@ import java.lang.classfile.instruction.NopInstruction;
 import java.lang.classfile.instruction.StoreInstruction;
 import java.lang.classfile.instruction.TypeCheckInstruction;
 import java.lang.constant.ClassDesc;
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
+import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
@@ -49,7 +52,7 @@ final class ConstantExpression {
                             "kotlin\\.TuplesKt\\.to",
                             "kotlin\\.time\\.Duration(Kt\\.toDuration|\\$Companion\\.get(ZERO|INFINITE)-.*)",
                             "kotlin\\.jvm\\.internal\\.Intrinsics\\.checkNotNull\\w*",
-                            ".*\\.(constructor|box|unbox)-impl"));
+                            ".*\\.(box|unbox)-impl"));
 
     /** Ends a default that creates its own class. */
     private static final ScopedValue<Integer> DEPTH = ScopedValue.newInstance();
@@ -150,29 +153,29 @@ final class ConstantExpression {
         Field field = owner.getDeclaredField(instruction.name().stringValue());
         boolean constant =
                 field.isEnumConstant()
-                        || (KotlinClasses.isKotlin(owner)
-                                ? List.of("INSTANCE", "Companion").contains(field.getName())
-                                : owner.getName().matches("java\\.(lang|math|time)\\.\\w+"));
-        return constant && field.trySetAccessible() && stack.add(field.get(null));
+                        || (KotlinClasses.isKotlin(owner) && field.getName().equals("INSTANCE"))
+                        || owner.getName()
+                                .matches("(java\\.(lang|math|time)|kotlin\\.time)\\.\\w+");
+        // The field is still null if the initializer of its class is creating the codec.
+        Object value = constant && field.trySetAccessible() ? field.get(null) : null;
+        return value != null && stack.add(value);
     }
 
     private boolean invoke(InvokeInstruction call) throws ReflectiveOperationException {
         Class<?> owner = load(call.owner().asSymbol(), context);
         String name = call.name().stringValue();
         String descriptor = call.type().stringValue();
-        Class<?>[] types =
-                MethodType.fromMethodDescriptorString(descriptor, context.getClassLoader())
-                        .parameterArray();
+        MethodType signature =
+                MethodType.fromMethodDescriptorString(descriptor, context.getClassLoader());
+        Class<?>[] types = signature.parameterArray();
         List<@Nullable Object> arguments = new ArrayList<>();
         for (int i = types.length - 1; i >= 0; i--) {
             arguments.addFirst(convert(stack.removeLast(), types[i]));
         }
-        boolean creates = name.equals("<init>");
-        if (!PURE.matcher(owner.getName() + "." + name).matches()
-                && !(creates && isConstantRecord(owner, descriptor, arguments))) {
+        if (!isPure(owner, name, signature, arguments)) {
             return false;
         }
-        if (creates) {
+        if (name.equals("<init>")) {
             stack.removeLast();
             stack.set(
                     stack.size() - 1,
@@ -182,16 +185,35 @@ final class ConstantExpression {
         }
         Method method = owner.getMethod(name, types);
         Object receiver = Modifier.isStatic(method.getModifiers()) ? null : stack.removeLast();
-        // Kotlin's collection functions are inherited from classes that are not public.
-        Object result = Structure.open(method, owner).invoke(receiver, arguments.toArray());
+        // Kotlin's public classes inherit these functions from classes that reflection cannot
+        // open on the module path. A method handle resolves them as the JVM does.
+        Object result =
+                method.trySetAccessible()
+                        ? method.invoke(receiver, arguments.toArray())
+                        : invokeStatic(owner, name, signature, arguments);
         return method.getReturnType() == void.class || stack.add(result);
     }
 
-    /** Decoding already relies on a deterministic primary constructor. */
-    private static boolean isConstantRecord(
-            Class<?> type, String descriptor, List<@Nullable Object> arguments) {
-        return Structure.isRecordLike(type)
-                && new KotlinDefaults(type).areConstant(descriptor, arguments);
+    private static @Nullable Object invokeStatic(
+            Class<?> owner, String name, MethodType signature, List<@Nullable Object> arguments)
+            throws ReflectiveOperationException {
+        MethodHandle handle = MethodHandles.publicLookup().findStatic(owner, name, signature);
+        try {
+            return handle.asFixedArity().invokeWithArguments(arguments);
+        } catch (Throwable e) {
+            throw new InvocationTargetException(e);
+        }
+    }
+
+    /** Decoding already relies on a deterministic primary constructor, but not on any other. */
+    private static boolean isPure(
+            Class<?> owner, String name, MethodType signature, List<@Nullable Object> arguments) {
+        if (name.equals("constructor-impl")) {
+            return signature.parameterList().equals(List.of(signature.returnType()));
+        } else if (name.equals("<init>") && Structure.isRecordLike(owner)) {
+            return new KotlinDefaults(owner).isConstantCall(signature.parameterList(), arguments);
+        }
+        return PURE.matcher(owner.getName() + "." + name).matches();
     }
 
     /** The JVM holds all small primitives as ints. */

@@ -12,8 +12,13 @@ import java.util.stream.Stream;
  *
  * @param raw a class, or a type that cannot be stored, such as a wildcard
  * @param nullable whether Kotlin marks it with a question mark
+ * @param readOnly whether it is one of Kotlin's read-only collection interfaces
  */
-record DeclaredType(Type raw, List<DeclaredType> arguments, boolean nullable) {
+record DeclaredType(Type raw, List<DeclaredType> arguments, boolean nullable, boolean readOnly) {
+    DeclaredType(Type raw, List<DeclaredType> arguments, boolean nullable) {
+        this(raw, arguments, nullable, false);
+    }
+
     static DeclaredType of(Type type) {
         if (type instanceof ParameterizedType generic) {
             return new DeclaredType(
@@ -25,7 +30,7 @@ record DeclaredType(Type raw, List<DeclaredType> arguments, boolean nullable) {
     }
 
     DeclaredType withNullable(boolean nullable) {
-        return new DeclaredType(raw, arguments, nullable);
+        return new DeclaredType(raw, arguments, nullable, readOnly);
     }
 
     /** Returns how deeply the type arguments nest. */

@@ -17,6 +17,9 @@ import java.util.List;
  * simple name. To rename it, keep that name in {@code JsonTypeName}; for a component or an enum
  * constant, use {@code JsonProperty}.
  *
+ * <p>Kotlin's data classes, objects, value classes, sealed classes and nullable types are stored
+ * too. They need the dependency {@code org.jetbrains.kotlin:kotlin-metadata-jvm}.
+ *
  * <p>Decoding calls each record's canonical constructor, also when the log is replayed, so it must
  * accept forever what it once accepted. Validate commands in {@link
  * JsonStateMachine#validateProposed} instead. An unknown type, component or constant is an error,
@@ -29,7 +32,8 @@ public final class JsonCodecs {
 
     /**
      * Creates the codecs of a state machine and its clients. Commands and queries may contain null
-     * only in components annotated {@code Nullable}. Results may contain or be null.
+     * only in components annotated {@code Nullable}, and in Kotlin's nullable types. Results may
+     * contain or be null.
      *
      * @throws IllegalArgumentException if a type cannot be stored, such as {@code Object} or an
      *     interface that is not sealed, or if two stored names collide

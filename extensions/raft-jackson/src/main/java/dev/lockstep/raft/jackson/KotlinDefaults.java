@@ -1,5 +1,8 @@
 package dev.lockstep.raft.jackson;
 
+import static java.lang.reflect.Modifier.STATIC;
+import static java.lang.reflect.Modifier.TRANSIENT;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -19,6 +22,7 @@ import java.lang.reflect.Field;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,11 +86,11 @@ final class KotlinDefaults {
                         .map(field -> ClassDesc.ofDescriptor(field.getType().descriptorString()))
                         .toList();
         int count = fields.size();
-        int masks = Math.ceilDiv(count, Integer.SIZE);
+
         for (MethodModel method : file.methods()) {
             List<ClassDesc> parameters = method.methodTypeSymbol().parameterList();
             if (method.methodName().equalsString("<init>")
-                    && parameters.size() == count + masks + 1
+                    && parameters.size() == count + masksFor(count) + 1
                     && parameters.getLast().equals(ClassDesc.of(MARKER))
                     && takes(parameters.subList(0, count), expected)) {
                 Map<Integer, Default> defaults = of(method, count);
@@ -110,19 +114,38 @@ final class KotlinDefaults {
         return true;
     }
 
-    /** Returns whether a call of this constructor uses no default that is not constant. */
-    boolean areConstant(String descriptor, List<@Nullable Object> arguments) {
-        int count = arguments.size() - 1 - Math.ceilDiv(arguments.size() - 1, Integer.SIZE + 1);
-        return file.methods().stream()
-                .filter(method -> method.methodName().equalsString("<init>"))
-                .filter(method -> method.methodType().equalsString(descriptor))
-                .flatMap(method -> of(method, count).entrySet().stream())
-                .filter(
-                        each ->
-                                arguments.get(count + each.getKey() / Integer.SIZE)
-                                                instanceof Integer mask
-                                        && (mask & (1 << each.getKey())) != 0)
-                .allMatch(each -> each.getValue().constant());
+    /** Returns whether a call runs the primary constructor, and only defaults that are constant. */
+    boolean isConstantCall(List<Class<?>> parameters, List<@Nullable Object> arguments) {
+        List<Field> fields =
+                Stream.of(type.getDeclaredFields())
+                        .filter(field -> (field.getModifiers() & (STATIC | TRANSIENT)) == 0)
+                        .toList();
+        int count = fields.size();
+        int masks = parameters.size() - count - 1;
+        boolean primary =
+                parameters.stream()
+                                .limit(count)
+                                .toList()
+                                .equals(fields.stream().map(Field::getType).toList())
+                        && (masks < 0
+                                || (masks <= masksFor(count)
+                                        && parameters.getLast().getName().equals(MARKER)));
+        if (!primary || masks <= 0) {
+            return primary;
+        }
+        Map<Integer, Default> defaults = of(fields);
+        for (int i = 0; i < count; i++) {
+            if (arguments.get(count + i / Integer.SIZE) instanceof Integer mask
+                    && (mask & (1 << (i % Integer.SIZE))) != 0
+                    && !defaults.getOrDefault(i, Default.UNKNOWN).constant()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static int masksFor(int parameters) {
+        return Math.ceilDiv(parameters, Integer.SIZE);
     }
 
     private Map<Integer, Default> of(MethodModel constructor, int count) {

@@ -1,6 +1,5 @@
 package dev.lockstep.raft.jackson;
 
-import dev.lockstep.raft.jackson.Structure.Factory;
 import dev.lockstep.raft.jackson.Structure.Part;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
@@ -176,7 +175,7 @@ final class KotlinMetadata {
             checks[i] = checkOf(fields.get(i), declared);
         }
         Constructor<?> constructor = Structure.constructor(type, fields);
-        Factory factory =
+        Structure.Factory factory =
                 values -> {
                     for (int i = 0; i < checks.length; i++) {
                         checks[i].accept(values[i]);
@@ -218,7 +217,7 @@ final class KotlinMetadata {
                 .getValueParameters();
     }
 
-    /** Kotlin omits its checks for null from private constructors, and never checks a generic. */
+    /** Kotlin checks for null only in constructors that are public. */
     private Check checkOf(Field field, KmType declared) {
         KotlinMetadata inlined = inlinedIn(field, declared);
         if (inlined != null) {
@@ -265,15 +264,17 @@ final class KotlinMetadata {
         } else if (java instanceof ParameterizedType generic) {
             List<DeclaredType> all = new ArrayList<>();
             for (Type argument : generic.getActualTypeArguments()) {
-                boolean described = kotlin != null && all.size() < kotlin.getArguments().size();
-                all.add(
-                        typeOf(
-                                argument,
-                                kotlin != null && described
-                                        ? kotlin.getArguments().get(all.size()).getType()
-                                        : null));
+                KmType described =
+                        kotlin == null || all.size() >= kotlin.getArguments().size()
+                                ? null
+                                : kotlin.getArguments().get(all.size()).getType();
+                all.add(typeOf(argument, described));
             }
-            return new DeclaredType(generic.getRawType(), all, nullable);
+            boolean readOnly =
+                    kotlin != null
+                            && kotlin.getClassifier() instanceof KmClassifier.Class named
+                            && named.getName().matches("kotlin/collections/(List|Set|Map)");
+            return new DeclaredType(generic.getRawType(), all, nullable, readOnly);
         }
         return new DeclaredType(java, List.of(), nullable);
     }

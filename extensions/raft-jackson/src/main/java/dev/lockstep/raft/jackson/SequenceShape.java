@@ -19,11 +19,13 @@ final class SequenceShape extends Shape {
     private final Shape elements;
     private final boolean queue;
     private final boolean nullableElements;
+    private final boolean readOnly;
 
-    SequenceShape(Shape elements, boolean queue, boolean nullableElements) {
-        this.nullableElements = nullableElements;
+    SequenceShape(Shape elements, DeclaredType type) {
         this.elements = elements;
-        this.queue = queue;
+        this.queue = type.raw() != List.class;
+        this.nullableElements = type.arguments().getFirst().nullable();
+        this.readOnly = type.readOnly();
     }
 
     Shape elements() {
@@ -32,6 +34,11 @@ final class SequenceShape extends Shape {
 
     boolean hasNullableElements() {
         return nullableElements;
+    }
+
+    @Override
+    boolean isReadOnly() {
+        return readOnly;
     }
 
     boolean isQueue() {

@@ -52,6 +52,11 @@ abstract class Shape implements Comparator<@Nullable Object> {
         return suits;
     }
 
+    /** Returns whether this is a collection whose declared type allows no change. */
+    boolean isReadOnly() {
+        return false;
+    }
+
     /** Returns whether {@link #empty} can stand in for the value. */
     boolean isEmpty(Object value, Purpose purpose) {
         return false;

@@ -89,6 +89,7 @@ final class StateAudit {
 
     private Set<Object> findHeldTwice(Capture capture, int[] identities) {
         IdentityHashMap<Object, Integer> first = new IdentityHashMap<>();
+        Set<Object> writable = Collections.newSetFromMap(new IdentityHashMap<>());
         Set<Object> shared = Collections.newSetFromMap(new IdentityHashMap<>());
         visitAll(
                 capture,
@@ -100,6 +101,10 @@ final class StateAudit {
                         return true;
                     }
                     Integer other = first.putIfAbsent(value, slot);
+                    if (layout.shape.isReadOnly() && !writable.contains(value)) {
+                        return true;
+                    }
+                    writable.add(value);
                     if (other != null && layout.isCollection()) {
                         report(new Place(layout, true), () -> heldTwice(capture, other, slot));
                     } else if (other != null) {
@@ -215,8 +220,8 @@ final class StateAudit {
         }
         int start = capture.resolve(slot);
         // One more visit shows all that a shared collection makes the state hold twice.
-        if (start != slot
-                && ((isModifiable(capture, slot) && !layout.holdsArrays) || !followed.add(start))) {
+        boolean reported = isModifiable(capture, slot) && !layout.shape.isReadOnly();
+        if (start != slot && ((reported && !layout.holdsArrays) || !followed.add(start))) {
             return;
         }
         int at = Capture.firstItem(layout, start);

@@ -93,8 +93,26 @@ class KotlinDefaultsTest {
 
     @JsonTypeName("Job") data class Clocked(val id: String, val at: Long = System.currentTimeMillis())
 
+    data class Stamp(val nanos: Long) {
+        constructor() : this(System.nanoTime())
+    }
+
+    @JvmInline
+    value class Token(val text: String) {
+        constructor() : this(UUID.randomUUID().toString())
+    }
+
+    @JsonTypeName("Job")
+    data class Secondary(
+        val id: String,
+        val stamp: Stamp = Stamp(),
+        val token: Token = Token(),
+        val fixed: Stamp = Stamp(1),
+    )
+
     @Test
     fun defaultThatIsNotConstantNeverRunsInDecoding() {
+        assertThat(changes<Job, Secondary>()).hasSize(2).noneMatch { "fixed" in it }
         assertRefused("token", "not a constant") { decode<RandomId>(old) }
         assertRefused("at", "not a constant") { decode<FromStatic>(old) }
         assertRefused("inner", "not a constant") { decode<Nested>(old) }
@@ -146,11 +164,8 @@ class KotlinDefaultsTest {
     }
 
     @Test
-    fun resultGetsItsDefaultBecauseResultsStoreZeros() {
-        val results = resultCodec<ThreeAttempts>()
-        assertThat(results.decode(resultCodec<Job>().encode(Job("a"))).attempts).isEqualTo(3)
-        assertThat(results.decode(resultCodec<Attempts>().encode(Attempts("a", 0))).attempts).isZero()
-        assertThat(resultCodec<OtherDefaults>().decode(Payload.of(old))).isEqualTo(OtherDefaults("a"))
+    fun resultIsNoExceptionBecauseEarlierReleasesOmitItsZeros() {
+        assertRefused("attempts") { resultCodec<ThreeAttempts>().decode(Payload.of(old)) }
     }
 
     @JvmRecord data class OldRecord(val id: String, val attempts: Int = 3)

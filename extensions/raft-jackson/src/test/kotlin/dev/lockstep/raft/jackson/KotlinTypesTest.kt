@@ -115,7 +115,14 @@ class KotlinTypesTest {
     )
 
     private val values =
-        Values(Cents(1), Cents(2), UserId("u"), Price(Cents(3)), listOf(Price(Cents(4))), mapOf(UserId("v") to Cents(5)))
+        Values(
+            Cents(1),
+            Cents(2),
+            UserId("u"),
+            Price(Cents(3)),
+            listOf(Price(Cents(4))),
+            mapOf(UserId("v") to Cents(5)),
+        )
 
     @Test
     fun valueClassIsStoredAsItsUnderlyingValue() {
@@ -128,7 +135,9 @@ class KotlinTypesTest {
         val tags = Tags(listOf(UserId("a")))
         for (note in listOf(null, Note(null), Note("a"))) {
             val levels = mapOf(Level(Priority.HIGH) to Id<String>(2))
-            roundTrip(OddValues(tags, listOf(tags), note ?: Note(null), note, Id(1), levels, listOf(Rate(BigDecimal.TEN))))
+            roundTrip(
+                OddValues(tags, listOf(tags), note ?: Note(null), note, Id(1), levels, listOf(Rate(BigDecimal.TEN))),
+            )
         }
     }
 
@@ -180,7 +189,14 @@ class KotlinTypesTest {
     fun typesOfKotlinsLibraryAreStored() {
         val timeouts = mapOf(UByte.MAX_VALUE to Duration.INFINITE, UByte.MIN_VALUE to null)
         roundTrip(
-            Library(UInt.MAX_VALUE, listOf(ULong.MAX_VALUE), 5.seconds, timeouts, "a" to null, Triple(Cents(1), Unit, listOf(0 to 1)))
+            Library(
+                UInt.MAX_VALUE,
+                listOf(ULong.MAX_VALUE),
+                5.seconds,
+                timeouts,
+                "a" to null,
+                Triple(Cents(1), Unit, listOf(0 to 1)),
+            )
         )
     }
 
@@ -247,6 +263,20 @@ class KotlinTypesTest {
         val restored = state.load(state.json())
         restored.all[1].log += "b"
         assertThat(restored.all.map { it.log.size }).containsExactly(1, 2, 1)
+    }
+
+    data class Shared(val log: MutableList<String>, val jobs: List<Job>, val again: List<Job>)
+
+    @Test
+    fun collectionMayBeHeldTwiceOnlyIfBothPlacesAreReadOnly() {
+        fun warnings(state: Shared) = holder(state).snapshot().warnings()
+        for (size in listOf(2, 100)) {
+            val tags = MutableList(size) { "a" }
+            val jobs = List(size) { Job(tags, mutableListOf()) }
+            assertThat(warnings(Shared(mutableListOf(), jobs, emptyList()))).isEmpty()
+            assertThat(warnings(Shared(tags, jobs, emptyList()))).singleElement().asString().contains("Shared.log")
+            assertThat(warnings(Shared(mutableListOf(), jobs, jobs))).singleElement().asString().contains("log")
+        }
     }
 
     data class Keys(val all: List<Key>)

@@ -1,0 +1,102 @@
+package dev.lockstep.raft.jackson
+
+import dev.lockstep.raft.model.Payload
+import org.assertj.core.api.Assertions.assertThat
+import org.junit.jupiter.api.Test
+
+/** The expected texts and hashes are those of release 0.10.0 for the classes in [Records]. */
+class KotlinReleasesTest {
+    object Records {
+        @JvmRecord
+        data class Put(
+            val user: UserId,
+            val amount: Cents,
+            val count: UInt = 0u,
+            val queue: String,
+            val tags: List<String> = emptyList(),
+        )
+
+        @JvmRecord
+        data class State(
+            val puts: Map<String, Put>,
+            val note: String? = null,
+            val limit: Int?,
+            val none: List<Int>?,
+            val empty: List<Int>?,
+        )
+
+        val put = Put(UserId("u"), Cents(5), UInt.MAX_VALUE, "main")
+        val state = State(mapOf("b" to put, "a" to put.copy(count = 0u)), null, null, null, emptyList())
+    }
+
+    object Classes {
+        data class Put(
+            val user: UserId,
+            val amount: Cents,
+            val count: UInt = 0u,
+            val queue: String,
+            val tags: List<String> = emptyList(),
+        )
+
+        data class State(
+            val puts: Map<String, Put>,
+            val note: String? = null,
+            val limit: Int?,
+            val none: List<Int>?,
+            val empty: List<Int>?,
+        )
+
+        val put = Put(UserId("u"), Cents(5), UInt.MAX_VALUE, "main")
+        val state = State(mapOf("b" to put, "a" to put.copy(count = 0u)), null, null, null, emptyList())
+    }
+
+    private inline fun <reified C : Any, reified S : Any> assertAsReleased(command: C, state: S) {
+        val holder = holder(state)
+        val stored =
+            listOf(
+                codec<C>().encode(command).asString(),
+                codec<C>().commandSchema()!!.description(),
+                JsonCodecs.ofEvents(S::class.java).encode(state).asString(),
+                holder.json(),
+                "${holder.stateHasher()!!.scheme()} ${holder.hash()} ${holder.parts().hashCode()}",
+            )
+        assertThat(stored).isEqualTo(RELEASED.lines())
+        assertThat(decode<C>(stored[0])).isEqualTo(command)
+        assertThat(holder.load(stored[3])).isEqualTo(state)
+        assertThat(resultCodec<S>().decode(Payload.of(stored[2]))).isEqualTo(state)
+    }
+
+    @Test
+    fun jvmRecordKeepsItsBytesSchemaAndHash() {
+        assertAsReleased(Records.put, Records.state)
+    }
+
+    @Test
+    fun droppingJvmRecordChangesNothing() {
+        assertAsReleased(Classes.put, Classes.state)
+    }
+
+    data class Put(val user: UserId, val queue: String?, val tags: List<String?>)
+
+    @Test
+    fun nullThatTheReleaseRefusesIsHeldBack() {
+        val check = codec<Put>().commandSchema()!!.checkFor(RELEASED.lines()[1])!!
+        fun problem(queue: String?, tag: String?) =
+            check.unsupportedPart(codec<Put>().encode(Put(UserId("u"), queue, listOf(tag))))
+        assertThat(problem("main", "a")).isNull()
+        assertThat(problem(null, "a")).contains("queue")
+        assertThat(problem("main", null)).contains("tags")
+    }
+
+    private companion object {
+        val RELEASED =
+            """
+            {"Put":{"amount":5,"count":-1,"queue":"main","user":"u"}}
+            ["json/1",["sealed","Put",1,0],["record","amount",2,0,"count",3,0,"queue",4,1,"tags",5,0,"user",4,2],["Long"],["Integer"],["String"],["array","v",4,0]]
+            {"State":{"limit":null,"none":null,"note":null,"puts":[["a",{"amount":5,"queue":"main","user":"u"}],["b",{"amount":5,"count":-1,"queue":"main","user":"u"}]]}}
+            {"limit":null,"none":null,"note":null,"puts":{"linked":[["b",{"amount":5,"count":-1,"queue":"main","user":"u"}],["a",{"amount":5,"queue":"main","user":"u"}]]}}
+            7102256976196092940 702823150973426190 -1043216945
+            """
+                .trimIndent()
+    }
+}
