@@ -92,20 +92,33 @@ public final class ResourceChecks {
         return use.quotaBytes() > 0 && use.usedBytes() > use.quotaBytes() * 0.8;
     }
 
-    /** Warns of quotas that are more than 80% used, given each group's quotas by name. */
+    /** Reports the quotas that are more than 80% used, given each group's quotas by name. */
     public static List<HostFinding> quotas(Map<String, Map<String, QuotaUse>> groups) {
+        Map<String, List<String>> full = new TreeMap<>();
         Map<String, List<String>> nearlyFull = new TreeMap<>();
         groups.forEach(
                 (group, quotas) ->
                         quotas.forEach(
                                 (name, use) -> {
                                     if (isNearlyFull(use)) {
-                                        nearlyFull
+                                        (use.refusing() ? full : nearlyFull)
                                                 .computeIfAbsent(name, unused -> new ArrayList<>())
                                                 .add(group);
                                     }
                                 }));
+        String remedy = "Delete data, or raise the limit or the heap of all members.";
         List<HostFinding> findings = new ArrayList<>();
+        full.forEach(
+                (name, names) ->
+                        findings.add(
+                                HostFinding.critical(
+                                                "quota",
+                                                "writes that add data are refused, because the "
+                                                        + name
+                                                        + " quota is full in "
+                                                        + Phrases.groups(names),
+                                                remedy)
+                                        .inGroup(names.get(0))));
         nearlyFull.forEach(
                 (name, names) ->
                         findings.add(
@@ -115,9 +128,8 @@ public final class ResourceChecks {
                                                         + name
                                                         + " quota is used in "
                                                         + Phrases.groups(names),
-                                                "Delete data, or raise the limit or the"
-                                                        + " heap of all members. Writes that add"
-                                                        + " data are refused at 100%.")
+                                                remedy
+                                                        + " Writes that add data are refused at 100%.")
                                         .inGroup(names.get(0))));
         return findings.isEmpty()
                 ? List.of(HostFinding.ok("quota", "no quota is more than 80% used"))

@@ -16,6 +16,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,9 @@ public final class Quota {
 
     /** The growth of recent proposals that passed the local check and may not be applied yet. */
     private final AtomicLong pendingBytes = new AtomicLong();
+
+    /** Each pool's free bytes at its latest refusal. Only reports use them. */
+    private final Map<QuotaPool, Long> freeAtRefusal = new ConcurrentHashMap<>();
 
     Quota(Collection<Structure> structures) {
         this.structures = structures;
@@ -86,9 +90,12 @@ public final class Quota {
     public Map<String, QuotaUse> uses() {
         Map<String, QuotaUse> uses = new LinkedHashMap<>();
         for (QuotaPool pool : QuotaPool.values()) {
-            uses.put(
-                    pool.name().toLowerCase(Locale.ROOT),
-                    new QuotaUse(usedBytes(pool), pool.limitBytes(effectiveBytes())));
+            long used = usedBytes(pool);
+            long limit = pool.limitBytes(effectiveBytes());
+            // A pool rarely fills to its last byte, so a refusal counts until the pool changes.
+            boolean refusing =
+                    used >= limit || limit - used == freeAtRefusal.getOrDefault(pool, 0L);
+            uses.put(pool.name().toLowerCase(Locale.ROOT), new QuotaUse(used, limit, refusing));
         }
         return Collections.unmodifiableMap(uses);
     }
@@ -134,6 +141,7 @@ public final class Quota {
         // Pending growth is overestimated, so it counts only in a burst of more than the quota.
         long used = usedBytes(pool) + Math.max(0, pendingBytes.get() - local);
         if (growth > pool.limitBytes(local) - used) {
+            freeAtRefusal.put(pool, pool.limitBytes(local) - usedBytes(pool));
             throw new NotDone(NotDone.Reason.REFUSED, explain(pool, used, growth, local));
         }
         pendingBytes.addAndGet(growth);
@@ -169,6 +177,10 @@ public final class Quota {
             return null;
         }
         long used = usedBytes(pool);
-        return growth > pool.limitBytes(bytes) - used ? pool.refusal(used, growth, bytes) : null;
+        if (growth > pool.limitBytes(bytes) - used) {
+            freeAtRefusal.put(pool, pool.limitBytes(bytes) - used);
+            return pool.refusal(used, growth, bytes);
+        }
+        return null;
     }
 }

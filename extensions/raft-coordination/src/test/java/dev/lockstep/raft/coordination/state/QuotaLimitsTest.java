@@ -147,6 +147,17 @@ class QuotaLimitsTest {
         machine.validateProposal(command);
     }
 
+    @Test
+    void poolIsReportedAsRefusingUntilAWriteFitsAgain() {
+        replica.apply(Quota.set(10_000));
+        replica.apply(put(8500));
+        assertThat(machine.quotas().get("data").refusing()).isFalse();
+        assertThatThrownBy(() -> replica.apply(put(10_000))).hasMessageContaining("quota");
+        assertThat(machine.quotas().get("data").refusing()).isTrue();
+        replica.apply(put(8600));
+        assertThat(machine.quotas().get("data").refusing()).isFalse();
+    }
+
     /** The hosts' budgets differ, so replicas would diverge. */
     @Test
     void localLimitNeverRefusesACommittedCommand() {
