@@ -83,7 +83,8 @@ final class MembersCommand {
                                             node.equals(leader)
                                                     ? "leader"
                                                     : state.orElse("unknown"),
-                                            peer.map(each -> Long.toString(each.lagEntries()))
+                                            peer.filter(each -> !each.lagUnknown())
+                                                    .map(each -> Long.toString(each.lagEntries()))
                                                     .orElse("-")));
                         }
                         return new MemberChange.Result(group, false, leader, members);

@@ -137,10 +137,15 @@ public final class HostFindings {
         if (failure != null) {
             all.add(FaultCheck.finding(failure, List.of()));
             unchecked = "this host has stopped";
-        } else if (inspector.isClosing()) {
-            unchecked = "this host is closing or closed";
+        } else if (inspector.isClosed()) {
+            unchecked = "this host is closed";
             all.add(
                     HostFinding.critical(
+                            ReadinessCheck.NAME, unchecked, "Start it again, if it is needed."));
+        } else if (inspector.isClosing()) { // a part of every rolling restart
+            unchecked = "this host is closing";
+            all.add(
+                    HostFinding.warning(
                             ReadinessCheck.NAME, unchecked, "Start it again, if it is needed."));
         } else {
             // First, because it may be the cause of the groups' findings.
@@ -222,6 +227,7 @@ public final class HostFindings {
                 ReadinessCheck.run(
                         required,
                         name -> HostInspector.notReady(Objects.requireNonNull(handles.get(name))),
+                        name -> Objects.requireNonNull(handles.get(name)).catchUp().isStarting(),
                         inspector.isDraining()));
         if (scope.isWitnessWithoutVote(group -> true)) {
             all.add(ReadinessCheck.withoutVote(self));

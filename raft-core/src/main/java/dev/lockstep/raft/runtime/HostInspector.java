@@ -131,6 +131,11 @@ public final class HostInspector {
         return shutdown.get() != null;
     }
 
+    boolean isClosed() {
+        HostShutdown end = shutdown.get();
+        return end != null && end.isDone();
+    }
+
     boolean isDraining() {
         return loops.first().isDraining();
     }

@@ -60,6 +60,14 @@ public interface RaftMetrics {
     default void committed(GroupId group, long nanos) {}
 
     /**
+     * Records that the leader has committed entries that it appended since its election. Unlike
+     * {@link #applied}, this leaves out the entries that a restart replays.
+     *
+     * @since 0.11
+     */
+    default void entriesCommitted(GroupId group, long entries) {}
+
+    /**
      * Records that the state machine has applied a batch.
      *
      * @param waitNanos how long the batch was queued

@@ -1,6 +1,8 @@
 package dev.lockstep.raft.admin;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.Gson;
 import com.google.gson.JsonObject;
@@ -23,6 +25,7 @@ import java.util.stream.Stream;
 final class BrowserTab implements AutoCloseable {
     private static final Gson GSON = new Gson();
     private static final List<Integer> WIDTHS = List.of(1400, 1024, 390);
+    private static final int HEIGHT = 900;
     private static final String OVERFLOWS =
             """
             [...document.querySelectorAll('html, section, .notice, .scroll, td')]
@@ -35,9 +38,20 @@ final class BrowserTab implements AutoCloseable {
     private final Path log;
     private final Map<String, Object> session = new HashMap<>();
     private int lastId;
+    private CompletableFuture<?> watchdog = new CompletableFuture<>();
+
+    /** Starts a browser, or skips the test if there is none and none is required. */
+    static BrowserTab startOrSkip(Path directory) throws IOException {
+        Optional<Path> browser = findBrowser();
+        assumeTrue(
+                browser.isPresent() || System.getenv("REQUIRE_BROWSER") != null,
+                "install Chromium or set CHROME_BIN");
+        assertThat(browser).as("Chromium, which REQUIRE_BROWSER requires").isPresent();
+        return new BrowserTab(browser.orElseThrow(), directory);
+    }
 
     /** Returns the browser that {@code CHROME_BIN} names, or else one on the path. */
-    static Optional<Path> findBrowser() {
+    private static Optional<Path> findBrowser() {
         String configured = System.getenv("CHROME_BIN");
         if (configured != null) {
             return Optional.of(Path.of(configured));
@@ -52,7 +66,7 @@ final class BrowserTab implements AutoCloseable {
                 .findFirst();
     }
 
-    BrowserTab(Path browser, Path directory) throws IOException {
+    private BrowserTab(Path browser, Path directory) throws IOException {
         // The protocol uses file descriptors 3 and 4, which ProcessBuilder cannot set up.
         List<String> command =
                 new ArrayList<>(
@@ -79,30 +93,57 @@ final class BrowserTab implements AutoCloseable {
         log = directory.resolve("browser.log");
         process = new ProcessBuilder(command).redirectError(log.toFile()).start();
         responses = new Scanner(process.getInputStream(), UTF_8).useDelimiter("\0");
-        // A test's timeout cannot interrupt a read from a browser that hangs.
-        CompletableFuture.delayedExecutor(2, TimeUnit.MINUTES).execute(this::close);
     }
 
+    /** Opens a page in place of the previous one. Its timers run five times as fast. */
     void open(String url) throws IOException {
+        // A test's timeout cannot interrupt a read from a browser that hangs.
+        watchdog.cancel(false);
+        watchdog =
+                CompletableFuture.runAsync(
+                        this::close, CompletableFuture.delayedExecutor(2, TimeUnit.MINUTES));
+        if (session.isEmpty()) {
+            attach();
+        }
+        resize(WIDTHS.get(0), HEIGHT);
+        call("Page.navigate", Map.of("url", url));
+    }
+
+    private void attach() throws IOException {
         JsonObject target = call("Target.createTarget", Map.of("url", "about:blank"));
         JsonObject attached =
                 call(
                         "Target.attachToTarget",
                         Map.of("targetId", target.get("targetId"), "flatten", true));
         session.put("sessionId", attached.get("sessionId"));
-        resize(WIDTHS.get(0));
-        call("Page.navigate", Map.of("url", url));
+        call("Page.enable", Map.of());
+        call(
+                "Page.addScriptToEvaluateOnNewDocument",
+                Map.of(
+                        "source",
+                        "{ const real = setTimeout; setTimeout = (run, millis) => real(run, millis / 5); }"));
+    }
+
+    /** Returns whether the whole element is within the window, and nothing covers its center. */
+    boolean isInView(String selector) throws IOException {
+        return Boolean.parseBoolean(
+                evaluate(
+                        """
+                        (e => (({ top, bottom, left, width, height }) => top > -1 && bottom < innerHeight + 1
+                          && e.contains(document.elementFromPoint(left + width / 2, top + height / 2))
+                        )(e.getBoundingClientRect()))(document.querySelector('%s'))"""
+                                .formatted(selector)));
     }
 
     /** Describes each element that is wider than its box or the window, at each usual width. */
     List<String> overflows() throws IOException {
         List<String> found = new ArrayList<>();
         for (int width : WIDTHS) {
-            resize(width);
+            resize(width, HEIGHT);
             evaluate("dispatchEvent(new Event('resize'))");
             evaluate(OVERFLOWS).lines().forEach(line -> found.add(width + " px: " + line));
         }
-        resize(WIDTHS.get(0));
+        resize(WIDTHS.get(0), HEIGHT);
         return found;
     }
 
@@ -120,10 +161,10 @@ final class BrowserTab implements AutoCloseable {
                         .formatted(editUrl, editResponse));
     }
 
-    private void resize(int width) throws IOException {
+    void resize(int width, int height) throws IOException {
         call(
                 "Emulation.setDeviceMetricsOverride",
-                Map.of("width", width, "height", 900, "deviceScaleFactor", 1, "mobile", false));
+                Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", false));
     }
 
     /** Returns the rendered text of all matching elements, separated by commas. */
@@ -145,7 +186,7 @@ final class BrowserTab implements AutoCloseable {
         evaluate("window.confirm = () => " + answer);
     }
 
-    private String evaluate(String expression) throws IOException {
+    String evaluate(String expression) throws IOException {
         return call("Runtime.evaluate", Map.of("expression", "String(" + expression + ")"))
                 .getAsJsonObject("result")
                 .get("value")

@@ -2,7 +2,6 @@ package dev.lockstep.raft.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.DistributedMap;
@@ -15,8 +14,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,19 +28,29 @@ class CoordinationPanelTest {
     private static final String MARKUP = "<i>x</i>\"&amp;\u202e";
     private static final String SHOWN = "<i>x</i>\"&amp;\\u202e";
     private static final String LONG = "W".repeat(200);
+    private static final String FIFTH_LEASE = "#leases tr:nth-child(5) button";
+
+    private static BrowserTab tab;
 
     @AutoClose private final HeldPorts ports = new HeldPorts();
     @TempDir Path directory;
 
+    @BeforeAll
+    static void startBrowser(@TempDir Path profile) throws IOException {
+        tab = BrowserTab.startOrSkip(profile);
+    }
+
+    @AfterAll
+    static void stopBrowser() {
+        if (tab != null) {
+            tab.close();
+        }
+    }
+
     @Test
     void panelShowsLocksWatchesKeysAndRevokesALease() throws IOException {
-        Optional<Path> browser = BrowserTab.findBrowser();
-        assumeTrue(
-                browser.isPresent() || System.getenv("REQUIRE_BROWSER") != null,
-                "install Chromium or set CHROME_BIN");
         AdminServer admin = AdminServer.builder().token(TOKEN).build();
-        try (BrowserTab tab = new BrowserTab(browser.orElseThrow(), directory);
-                RaftHost host = start(admin);
+        try (RaftHost host = start(admin);
                 Coordination coordination =
                         Coordination.builder()
                                 .clientName(LONG.substring(MARKUP.length()) + MARKUP)
@@ -90,6 +100,92 @@ class CoordinationPanelTest {
         }
     }
 
+    @Test
+    void valueOfTheFirstKeyIsInViewOnAPhone() throws IOException {
+        onPhone(
+                () -> {
+                    tab.click("#maps button");
+                    sees(tab, "#keys", "k34");
+                    press("#keys button", "");
+                    sees(tab, "#value", "Value of k10");
+                    assertThat(tab.isInView("#value")).isTrue();
+                    assertThat(tab.isInView("#keys button:focus")).isTrue();
+                });
+    }
+
+    @Test
+    void answerToARevocationIsInViewOnAPhone() throws IOException {
+        onPhone(
+                () -> {
+                    press(FIFTH_LEASE, "");
+                    sees(tab, "#revocation", "Revoked lease");
+                    sees(tab, "#leases", "Revoked");
+                    assertThat(tab.isInView("#revocation")).isTrue();
+                    assertThat(tab.text("#leases:focus-within")).isNotEmpty();
+
+                    press("#leases tr:nth-child(9) button", "token.value = '';");
+                    sees(tab, "#revocation", "Did not revoke");
+                    for (String list : List.of("#locks", "#leases", "#maps")) {
+                        sees(tab, list, "Enter the admin token");
+                    }
+                    assertThat(tab.isInView("#revocation")).isTrue();
+                    assertThat(tab.text("#leases:focus-within")).isNotEmpty();
+                });
+    }
+
+    @Test
+    void tokenWithCurlyQuotesIsNotSent() throws IOException {
+        onPhone(
+                () -> {
+                    press(FIFTH_LEASE, "token.value = `\u201c${token.value}\u201d`;");
+                    sees(tab, "#revocation", "evoke");
+                    assertThat(tab.text("#revocation"))
+                            .contains("Did not revoke", "Nothing was sent");
+                    sees(tab, "#leases", "Nothing was sent");
+
+                    // A request that fails on its way may have arrived.
+                    tab.evaluate("token.value = ' " + TOKEN + " '");
+                    sees(tab, "#leases", "Revoke");
+                    tab.intercept("url => url.includes('revoke') ? 'data:' : url", "text => text");
+                    press(FIFTH_LEASE, "");
+                    sees(tab, "#revocation", "May have revoked");
+                });
+    }
+
+    private interface Steps {
+        void run() throws IOException;
+    }
+
+    /** Runs the steps in a small window that lists 12 leases and a map of 25 keys. */
+    private void onPhone(Steps steps) throws IOException {
+        AdminServer admin = AdminServer.builder().token(TOKEN).build();
+        try (RaftHost host = start(admin);
+                Coordination coordination = Coordination.open(host)) {
+            for (int i = 0; i < 12; i++) {
+                var unused = coordination.lease(Duration.ofMinutes(5));
+            }
+            for (int i = 10; i < 35; i++) {
+                coordination.map("m").put("k" + i, "a line\n".repeat(40));
+            }
+            tab.open(admin.url());
+            tab.resize(375, 667);
+            sees(tab, "#leases", "Enter the admin token");
+            tab.type("#token", TOKEN);
+            tab.type("#coordination-group", "");
+            sees(tab, "#leases", "Revoke");
+            sees(tab, "#maps", "25");
+            tab.confirm(true);
+            steps.run();
+        }
+    }
+
+    /** Presses a button at the bottom of the window, right after some statements have run. */
+    private static void press(String selector, String statements) throws IOException {
+        tab.evaluate(
+                "(b => { %s b.scrollIntoView(false); b.focus(); b.click(); })(document.querySelector('%s'))"
+                        .formatted(statements, selector));
+    }
+
     private RaftHost start(AdminServer admin) throws IOException {
         String peer = ports.next("n1");
         ports.letHostsListen();
@@ -104,7 +200,8 @@ class CoordinationPanelTest {
     }
 
     private static void sees(BrowserTab tab, String selector, String... texts) {
-        await().atMost(Duration.ofSeconds(30))
+        await().pollDelay(Duration.ZERO)
+                .atMost(Duration.ofSeconds(30))
                 .untilAsserted(() -> assertThat(tab.text(selector)).contains(texts));
     }
 }

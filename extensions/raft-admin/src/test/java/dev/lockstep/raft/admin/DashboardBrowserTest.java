@@ -2,7 +2,6 @@ package dev.lockstep.raft.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
@@ -23,7 +22,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.awaitility.core.ConditionFactory;
@@ -58,12 +56,7 @@ class DashboardBrowserTest {
 
     @BeforeEach
     void start() throws IOException {
-        Optional<Path> browser = BrowserTab.findBrowser();
-        assumeTrue(
-                browser.isPresent() || System.getenv("REQUIRE_BROWSER") != null,
-                "install Chromium or set CHROME_BIN");
-        assertThat(browser).as("Chromium, which REQUIRE_BROWSER requires").isPresent();
-        tab = new BrowserTab(browser.orElseThrow(), directory);
+        tab = BrowserTab.startOrSkip(directory);
         String peers = String.join(",", ports.next("n1"), ports.next("n2"), ports.next("n3"));
         ports.letHostsListen();
         for (String name : List.of("n1", "n2", "n3")) {

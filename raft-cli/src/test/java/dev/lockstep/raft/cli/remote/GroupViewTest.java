@@ -23,8 +23,9 @@ class GroupViewTest {
 
     @Test
     void replacedIncarnationDoesNotStandForItsNode() {
-        PeerInfo replaced = new PeerInfo("n2", false, false, "REPLICATING", 9, 0, 0, false, 1);
-        PeerInfo current = new PeerInfo("n2", false, true, "PROBING", 0, 9, 0, false, 0);
+        PeerInfo replaced =
+                new PeerInfo("n2", false, false, "REPLICATING", 9, 0, 0, false, 1, true);
+        PeerInfo current = new PeerInfo("n2", false, true, "PROBING", 0, 9, 0, false, 0, true);
         GroupInfo status = leaderless("LEADER").detail().status();
         for (var peers : List.of(List.of(replaced, current), List.of(current, replaced))) {
             GroupView view = new GroupView(new GroupDetail(status, peers, List.of()));

@@ -17,13 +17,18 @@ import org.jspecify.annotations.Nullable;
  * first known.
  */
 public final class CatchUpCheck {
+    /** In election timeouts: as long as a replica may lack a leader before the log warns. */
+    private static final int START_TIMEOUTS = 15;
+
     private final GroupContext group;
+    private final long openedNanos;
     private final GroupLifecycle lifecycle;
     private boolean started;
     private volatile boolean caughtUp;
 
     CatchUpCheck(GroupContext group, GroupLifecycle lifecycle) {
         this.group = group;
+        this.openedNanos = group.clock().nanoTime();
         this.lifecycle = lifecycle;
     }
 
@@ -43,6 +48,12 @@ public final class CatchUpCheck {
 
     public boolean hasCaughtUp() {
         return caughtUp;
+    }
+
+    /** Returns whether the replica has just been opened, and cannot be expected to serve yet. */
+    public boolean isStarting() {
+        long allowedNanos = START_TIMEOUTS * group.options().electionTimeout().toNanos();
+        return !caughtUp && group.clock().nanoTime() - openedNanos < allowedNanos;
     }
 
     /** Records that a barrier was passed, before its future completes, and returns its index. */

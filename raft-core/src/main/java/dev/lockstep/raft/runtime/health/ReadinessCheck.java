@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reports the groups that do not serve although they have no fault, and a drained host. */
@@ -30,12 +32,15 @@ public final class ReadinessCheck {
      * Checks the groups, given in the order of their names.
      *
      * @param notReady returns why a group is not ready, or null if it is
+     * @param isStarting tests whether a group has just been opened, so that it only gets a warning
      */
     public static List<HostFinding> run(
             Map<String, GroupView> groups,
             Function<String, @Nullable String> notReady,
+            Predicate<String> isStarting,
             boolean drained) {
         Map<String, List<String>> byCause = new TreeMap<>();
+        Map<String, List<String>> startingByCause = new TreeMap<>();
         List<String> pending = new ArrayList<>();
         List<String> created = new ArrayList<>();
         groups.forEach(
@@ -49,15 +54,17 @@ public final class ReadinessCheck {
                     } else if (view.roleView().fault() == null && !view.hasFailedComparison()) {
                         String cause = notReady.apply(name);
                         if (cause != null) {
-                            byCause.computeIfAbsent(cause, unused -> new ArrayList<>()).add(name);
+                            (isStarting.test(name) ? startingByCause : byCause)
+                                    .computeIfAbsent(cause, unused -> new ArrayList<>())
+                                    .add(name);
                         }
                     }
                 });
         List<HostFinding> findings = new ArrayList<>();
-        byCause.entrySet().stream()
-                .sorted(Map.Entry.comparingByValue((one, other) -> other.size() - one.size()))
-                .limit(MAX_CAUSES)
+        commonest(byCause)
                 .forEach(each -> findings.add(notServing(each.getKey(), each.getValue())));
+        commonest(startingByCause)
+                .forEach(each -> findings.add(starting(each.getKey(), each.getValue())));
         if (!pending.isEmpty()) {
             findings.add(
                     HostFinding.warning(
@@ -95,6 +102,21 @@ public final class ReadinessCheck {
                                 + " 'lockstep members replace %s --all-groups' if it lost its"
                                 + " directory. If this node was removed, stop it.")
                         .formatted(witness, witness));
+    }
+
+    private static Stream<Map.Entry<String, List<String>>> commonest(
+            Map<String, List<String>> byCause) {
+        return byCause.entrySet().stream()
+                .sorted(Map.Entry.comparingByValue((one, other) -> other.size() - one.size()))
+                .limit(MAX_CAUSES);
+    }
+
+    private static HostFinding starting(String cause, List<String> groups) {
+        return HostFinding.warning(
+                        NAME,
+                        subject(groups) + " is starting, and " + cause,
+                        "Wait a few seconds. This finding becomes critical if it lasts.")
+                .inGroup(groups.get(0));
     }
 
     private static HostFinding notServing(String cause, List<String> groups) {

@@ -117,6 +117,16 @@ public final class GuardedMetrics implements RaftMetrics {
     }
 
     @Override
+    public void entriesCommitted(GroupId group, long entries) {
+        earlier.entriesCommitted(group, entries);
+        try {
+            metrics.entriesCommitted(group, entries);
+        } catch (Throwable e) {
+            threw(e);
+        }
+    }
+
+    @Override
     public void applied(GroupId group, long waitNanos, long nanos, int entries) {
         earlier.applied(group, waitNanos, nanos, entries);
         try {

@@ -27,6 +27,9 @@ public final class ReplicaMeter {
     /** One sample for each follower, reused so that an append allocates nothing. */
     private List<AppendSample> samples = List.of();
 
+    /** Commits after this index are yet to be counted. Only a leader counts. */
+    private long countedIndex = Long.MAX_VALUE;
+
     private long seenIndex;
     private long admittedIndex;
     private long admittedNanos;
@@ -114,6 +117,10 @@ public final class ReplicaMeter {
      * @param proposalIndex the index of the newest uncommitted proposal, or 0
      */
     public void drained(long proposalIndex, long commitIndex, long nowNanos) {
+        if (commitIndex > countedIndex) {
+            metrics.entriesCommitted(group, commitIndex - countedIndex);
+            countedIndex = commitIndex;
+        }
         if (admittedIndex != 0 && admittedIndex <= commitIndex) {
             admittedIndex = 0;
             metrics.committed(group, nowNanos - admittedNanos);
@@ -126,7 +133,8 @@ public final class ReplicaMeter {
     }
 
     /** Drops all samples, which are valid only within one leadership. */
-    public void roleChanged() {
+    public void roleChanged(boolean leads, long lastIndex) {
+        countedIndex = leads ? lastIndex : Long.MAX_VALUE;
         samples = List.of();
         admittedIndex = 0;
     }

@@ -41,6 +41,24 @@ class ReplicaMeterTest implements Clock, RaftMetrics {
         measured.add(peer + " " + nanos);
     }
 
+    @Override
+    public void entriesCommitted(GroupId group, long entries) {
+        measured.add(entries + " committed");
+    }
+
+    @Test
+    void countsOnlyTheCommitsOfEntriesThatItAppendedAsLeader() {
+        meter.drained(0, 50, 0);
+        meter.roleChanged(true, 100);
+        meter.drained(0, 100, 0);
+        meter.drained(0, 107, 0);
+        meter.drained(0, 109, 0);
+        meter.roleChanged(false, 109);
+        meter.drained(0, 120, 0);
+
+        assertThat(measured).containsExactly("7 committed", "2 committed");
+    }
+
     private void send(ReplicaId to, long index, long atNanos) {
         nowNanos = atNanos;
         Entry entry = new Entry(1, index, EntryKind.COMMAND, 0, Payload.EMPTY);
@@ -75,7 +93,7 @@ class ReplicaMeterTest implements Clock, RaftMetrics {
         accept(A, 5, 20);
         accept(B, 5, 20);
         send(B, 6, 30);
-        meter.roleChanged();
+        meter.roleChanged(false, 6);
         accept(B, 6, 40);
 
         assertThat(measured).containsExactly("b 10");

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A change of leader.
  *
- * @param atMillis when it was observed, in milliseconds since the Unix epoch
+ * @param atMillis when it took place, in milliseconds since the Unix epoch
  * @param group the group's name
  * @param term the new leader's term
  * @param leader the new leader

@@ -13,6 +13,9 @@ package dev.lockstep.raft.admin.api;
  * @param caughtUp whether it is reachable and keeps up with the leader
  * @param progress from 0 to 1: the fraction of the snapshot transferred in stage {@code SNAPSHOT},
  *     or else of the log
+ * @param lagUnknown whether the leader does not know what the member holds now, because it is
+ *     unreachable or has not responded as that replica. The match and the lags are then outdated or
+ *     mere guesses
  */
 public record PeerInfo(
         String node,
@@ -23,4 +26,10 @@ public record PeerInfo(
         long lagEntries,
         long lagMillis,
         boolean caughtUp,
-        double progress) {}
+        double progress,
+        boolean lagUnknown) {
+    public PeerInfo {
+        // A leader of 0.10 does not send the field.
+        lagUnknown |= !reachable || (match == 0 && stage.equals("PROBING"));
+    }
+}

@@ -4,6 +4,7 @@ import dev.lockstep.raft.admin.api.ClusterInfo;
 import dev.lockstep.raft.admin.api.ClusterNode;
 import dev.lockstep.raft.admin.api.Election;
 import dev.lockstep.raft.admin.api.Members;
+import dev.lockstep.raft.model.Fault;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -138,7 +139,7 @@ final class ClusterSafety {
 
     /** Explains what {@link #describe} has returned, or returns null if no member is missing. */
     @Nullable Outage outage(ClusterInfo info) {
-        OutageAnalysis analysis = new OutageAnalysis(info);
+        OutageAnalysis analysis = new OutageAnalysis(info, reports);
         if (info.unavailableGroups() > 0) {
             Map<String, Map<String, ReplicaState>> replicas = byGroup(reports);
             groups.forEach(
@@ -213,7 +214,29 @@ final class ClusterSafety {
                         .max()
                         .orElse(0),
                 report == null ? null : report.info(),
-                zones.apply(node));
+                zones.apply(node),
+                isLagUnknown(node));
+    }
+
+    /** Only a leader measures lag, and it does not notice that a replica has lost its data. */
+    private boolean isLagUnknown(String node) {
+        NodeReport own = reports.get(node);
+        boolean isLost =
+                own == null
+                        ? !connected.contains(node)
+                        : own.info().faults().stream()
+                                .anyMatch(
+                                        fault ->
+                                                fault.active()
+                                                        && fault.code()
+                                                                .equals(Fault.Code.AMNESIA.name()));
+        boolean isMeasured =
+                (own != null && own.info().leading() > 0)
+                        || reports.values().stream()
+                                .anyMatch(each -> each.lagEntries().containsKey(node));
+        return isLost
+                || !isMeasured
+                || reports.values().stream().anyMatch(each -> each.isLagUnknown(node));
     }
 
     /** A node reports itself ready before its leader and the other voters confirm that. */
@@ -244,6 +267,10 @@ final class ClusterSafety {
         Map<String, Election> first = new TreeMap<>();
         for (NodeReport report : reports.values()) {
             for (Election election : report.info().elections()) {
+                if (election.previousLeader() == null
+                        && !election.leader().equals(report.info().node())) {
+                    continue; // a node of 0.10 lists the leader that it found at its start
+                }
                 first.merge(
                         election.group() + "/" + election.term(),
                         election,

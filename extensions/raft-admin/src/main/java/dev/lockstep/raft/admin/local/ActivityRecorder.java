@@ -16,12 +16,11 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,12 +33,18 @@ public final class ActivityRecorder implements RaftListener, RaftMetrics {
     private static final long NANOS_PER_SECOND = 1_000_000_000;
     private static final double NANOS_PER_MILLI = 1e6;
 
+    /** Covers the longest pause between two polls of the dashboard that it draws as a line. */
+    private static final int RECENT_SECONDS = 8;
+
+    /** A follower that had no leader for longer may have been cut off during the election. */
+    private static final long MAX_LEADERLESS_NANOS = 5 * NANOS_PER_SECOND;
+
     private final Clock clock;
-    private final Set<GroupId> led = ConcurrentHashMap.newKeySet();
     private final Map<GroupId, Election> leaders = new HashMap<>();
+    private final Map<GroupId, Long> leaderlessSinceNanos = new HashMap<>();
     private final Deque<Election> elections = new ArrayDeque<>();
     private volatile Second current = new Second(Long.MIN_VALUE);
-    private Second previous = current;
+    private final Deque<Second> complete = new ArrayDeque<>();
 
     private static final class Second {
         final long number;
@@ -65,29 +70,33 @@ public final class ActivityRecorder implements RaftListener, RaftMetrics {
             leaders.putIfAbsent(
                     group.id(), new Election(0, group.id().name(), status.term(), leader, null));
         }
-        if (status.role() == Role.LEADER) {
-            led.add(group.id());
-        }
     }
 
+    /** Lists an election only if this host knows its time: it won, or saw the leader change. */
     @Override
     public synchronized void roleChanged(
             GroupId group, Role role, long term, @Nullable NodeId leader) {
-        if (role == Role.LEADER) {
-            led.add(group);
-        } else {
-            led.remove(group);
+        long now = clock.nanoTime();
+        if (leader == null) {
+            leaderlessSinceNanos.putIfAbsent(group, now);
+            return;
         }
+        Long since = leaderlessSinceNanos.remove(group);
         Election before = leaders.get(group);
-        if (leader != null && (before == null || before.term() < term)) {
-            Election election =
-                    new Election(
-                            clock.wallMillis(),
-                            group.name(),
-                            term,
-                            leader.toString(),
-                            before == null ? null : before.leader());
-            leaders.put(group, election);
+        if (before != null && before.term() >= term) {
+            return;
+        }
+        Election election =
+                new Election(
+                        clock.wallMillis(),
+                        group.name(),
+                        term,
+                        leader.toString(),
+                        before == null ? null : before.leader());
+        leaders.put(group, election);
+        boolean sawChange =
+                before != null && (since == null || now - since <= MAX_LEADERLESS_NANOS);
+        if (role == Role.LEADER || sawChange) {
             elections.addFirst(election);
             if (elections.size() > MAX_ELECTIONS) {
                 elections.removeLast();
@@ -97,17 +106,18 @@ public final class ActivityRecorder implements RaftListener, RaftMetrics {
 
     @Override
     public synchronized void groupClosed(GroupId group) {
-        led.remove(group);
         leaders.remove(group);
+        leaderlessSinceNanos.remove(group);
     }
 
     @Override
     public void applied(GroupId group, long waitNanos, long nanos, int entries) {
-        Second second = second();
-        second.applied.add(entries);
-        if (led.contains(group)) {
-            second.committed.add(entries);
-        }
+        second().applied.add(entries);
+    }
+
+    @Override
+    public void entriesCommitted(GroupId group, long entries) {
+        second().committed.add(entries);
     }
 
     @Override
@@ -125,19 +135,37 @@ public final class ActivityRecorder implements RaftListener, RaftMetrics {
         return List.copyOf(elections);
     }
 
-    /** Returns the load in the last complete second. */
+    /** Returns the load in the last complete seconds. */
     synchronized Activity activity() {
         long last = second().number - 1;
-        if (previous.number != last) {
-            return new Activity(clock.wallMillis(), 0, 0, null, null);
-        }
-        long[] sorted = new long[Math.min(previous.commits.get(), LATENCY_SAMPLES)];
-        Arrays.setAll(sorted, previous.latencyNanos::get);
-        Arrays.sort(sorted);
+        List<Activity.Second> recent =
+                LongStream.range(0, RECENT_SECONDS).mapToObj(age -> describe(last - age)).toList();
+        Activity.Second latest = recent.getFirst();
+        Second measured = find(last);
         return new Activity(
                 clock.wallMillis(),
-                previous.applied.doubleValue(),
-                previous.committed.doubleValue(),
+                measured == null ? 0 : measured.applied.doubleValue(),
+                (double) latest.committed(),
+                latest.commitP50Millis(),
+                latest.commitP99Millis(),
+                recent);
+    }
+
+    private @Nullable Second find(long number) {
+        return complete.stream().filter(each -> each.number == number).findFirst().orElse(null);
+    }
+
+    private Activity.Second describe(long number) {
+        Second second = find(number);
+        if (second == null) {
+            return new Activity.Second(number, 0, null, null);
+        }
+        long[] sorted = new long[Math.min(second.commits.get(), LATENCY_SAMPLES)];
+        Arrays.setAll(sorted, second.latencyNanos::get);
+        Arrays.sort(sorted);
+        return new Activity.Second(
+                number,
+                second.committed.sum(),
                 percentileMillis(sorted, 50),
                 percentileMillis(sorted, 99));
     }
@@ -156,7 +184,10 @@ public final class ActivityRecorder implements RaftListener, RaftMetrics {
 
     private synchronized Second advance(long now) {
         if (current.number < now) {
-            previous = current;
+            complete.addFirst(current);
+            if (complete.size() > RECENT_SECONDS) {
+                complete.removeLast();
+            }
             current = new Second(now);
         }
         return current;

@@ -116,6 +116,7 @@ public final class NodeReporter {
                         .allMatch(HostHealth.DRAINING::equals); // a drained host still votes
         Map<ReplicaState, List<String>> byState = new LinkedHashMap<>();
         Map<String, Long> lag = new TreeMap<>();
+        Set<String> lagUnknown = new TreeSet<>();
         reports.forEach(
                 (name, report) -> {
                     byState.computeIfAbsent(
@@ -129,8 +130,11 @@ public final class NodeReporter {
                     for (PeerProgress peer : report.peers()) {
                         if (configuration != null
                                 && configuration.membership().contains(peer.replica())) {
-                            lag.merge(
-                                    peer.replica().node().toString(), peer.lagEntries(), Math::max);
+                            String node = peer.replica().node().toString();
+                            lag.merge(node, peer.lagEntries(), Math::max);
+                            if (Descriptions.isLagUnknown(peer)) {
+                                lagUnknown.add(node);
+                            }
                         }
                     }
                 });
@@ -143,13 +147,23 @@ public final class NodeReporter {
             group.history()
                     .ifPresent(history -> histories.put(group.id().name(), history.toString()));
         }
+        // In this order, so that a group that is opened meanwhile is in one of the two.
+        List<String> closed =
+                host.unopened().stream().map(stored -> stored.group().name()).toList();
+        Set<String> opening = new TreeSet<>();
+        host.groups().stream()
+                .filter(group -> !group.isPending() && !responses.containsKey(group.id().name()))
+                .forEach(group -> opening.add(group.id().name()));
         return new NodeReport(
                 info(reports),
                 replicas,
                 lag,
-                host.unopened().stream().map(stored -> stored.group().name()).toList(),
+                closed,
                 histories,
-                removed);
+                removed,
+                lagUnknown,
+                opening,
+                null);
     }
 
     private static boolean isWorkingVoter(GroupStatus status) {

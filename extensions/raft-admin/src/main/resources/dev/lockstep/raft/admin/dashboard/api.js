@@ -1,12 +1,14 @@
 // Calls the admin API. The types list the fields of dev.lockstep.raft.admin.api that the dashboard uses.
+import { visible } from './format.js';
 
 /**
  * @typedef {{cluster: string, node: string, groups: number, unavailableGroups: number, failuresTolerated: number,
  *   reason: string, nodes: ClusterNode[], elections: Election[], outage?: Outage}} ClusterInfo
  * @typedef {{headline: string, advice: string}} Outage
  * @typedef {{node: string, endpoint?: string, state: string, error?: string, safeToStop: boolean, reason: string,
- *   voterIn: number, learnerIn: number, lagEntries: number, zone?: string, info?: NodeInfo}} ClusterNode
- * @typedef {{live: boolean, ready: boolean, problems: string[], draining: boolean, disk: string, groups: number,
+ *   voterIn: number, learnerIn: number, lagEntries: number, lagUnknown: boolean, zone?: string,
+ *   info?: NodeInfo}} ClusterNode
+ * @typedef {{boot: number, ready: boolean, problems: string[], draining: boolean, disk: string, groups: number,
  *   leading: number, onlyGroup?: GroupInfo, connectedPeers: string[], activity: Activity, faults: FaultInfo[],
  *   snapshotTransfers: TransferInfo[], memory?: MemoryInfo, pendingGroups?: string[], findings?: object[]}} NodeInfo
  * @typedef {{check: string, severity: string, nodes: string[], code?: string, group?: string, message: string,
@@ -14,7 +16,9 @@
  * @typedef {{limitBytes: number, usedBytes: number, bytesByUse: Record<string, number>,
  *   quotas: QuotaInfo[]}} MemoryInfo
  * @typedef {{group: string, name: string, usedBytes: number, limitBytes: number}} QuotaInfo
- * @typedef {{committedPerSecond: number, commitP50Millis?: number, commitP99Millis?: number}} Activity
+ * @typedef {{committedPerSecond: number, commitP50Millis?: number, commitP99Millis?: number,
+ *   recent?: Second[]}} Activity
+ * @typedef {{number?: number, committed: number, commitP50Millis?: number, commitP99Millis?: number}} Second
  * @typedef {{atMillis: number, group: string, term: number, leader: string, previousLeader?: string}} Election
  * @typedef {{code: string, group?: string, message: string, remedy: string, active: boolean, atMillis: number,
  *   times: number}} FaultInfo
@@ -25,7 +29,7 @@
  * @typedef {{voters: string[], outgoing: string[], learners: string[], witnesses: string[]}} Members
  * @typedef {{status: GroupInfo, peers: PeerInfo[]}} GroupDetail
  * @typedef {{node: string, voter: boolean, reachable: boolean, stage: string, match: number, lagEntries: number,
- *   lagMillis: number, caughtUp: boolean}} PeerInfo
+ *   lagMillis: number, lagUnknown: boolean, caughtUp: boolean}} PeerInfo
  * @typedef {{kind: string, name: string, capacity: number, holderCount: number, holders: Participant[],
  *   waiterCount: number, waiters: Participant[]}} Lock
  * @typedef {{lease: string, client: string, token?: string, permits: number, shared: boolean,
@@ -48,7 +52,7 @@ export const get = (route, query = {}) => call(`v1/${route}?${new URLSearchParam
  * Like `get`, for a route that needs credentials.
  * @type {(route: string, query: Record<string, string>, token: string) => Promise<any>}
  */
-export const list = (route, query, token) => call(`v1/${route}?${new URLSearchParams(query)}`, { headers: bearer(token) });
+export const list = (route, query, token) => call(`v1/${route}?${new URLSearchParams(query)}`, {}, token);
 
 /**
  * Sends a request that needs credentials, like `get`. The error's `refused` says that it certainly had no effect.
@@ -58,17 +62,20 @@ export const list = (route, query, token) => call(`v1/${route}?${new URLSearchPa
  */
 export const post = (route, body, token) => call(`v1/${route}`, {
   method: 'POST',
-  headers: { 'Content-Type': 'application/json', ...bearer(token) },
+  headers: { 'Content-Type': 'application/json' },
   body: JSON.stringify(body),
-});
+}, token);
 
-/** @param {string} token */
-const bearer = token => (token ? { Authorization: `Bearer ${token}` } : {});
-
-/** @type {(url: string, request: RequestInit) => Promise<any>} */
-async function call(url, request) {
+/** @type {(url: string, request: RequestInit, token?: string) => Promise<any>} */
+async function call(url, request, token = '') {
+  const invalid = token.trim().match(/[^ -~]/u);
+  if (invalid) {
+    const message = `Nothing was sent: the token contains ${visible(invalid[0])}, but a token is plain ASCII. Paste it again.`;
+    throw Object.assign(new Error(message), { refused: true });
+  }
+  const headers = { ...request.headers, ...(token.trim() ? { Authorization: `Bearer ${token.trim()}` } : {}) };
   const signal = AbortSignal.timeout(TIMEOUT_SECONDS * 1000);
-  const response = await fetch(url, { ...request, signal, cache: 'no-store' }).catch(cause => {
+  const response = await fetch(url, { ...request, headers, signal, cache: 'no-store' }).catch(cause => {
     throw new Error(signal.aborted ? `no response in ${TIMEOUT_SECONDS} s` : 'connection failed', { cause });
   });
   if (response.ok) return response.json();

@@ -6,21 +6,37 @@ import { compact } from './format.js';
 /** @typedef {{key: keyof Sample, label: string, tone: import('./dom.js').Tone}} Series */
 
 const SPANS_MILLIS = [30_000, 60_000, 120_000, 300_000];
-const MAX_GAP_MILLIS = 6000;
+const MAX_GAP_MILLIS = 8000;
 const PLOT = { left: 42, top: 12, bottom: 122, height: 142 };
 
 /** @type {Sample[]} */
 let samples = [];
 
+/** @type {Map<string, {boot: number, number?: number}>} the latest second of each node that is in a sample */
+const sampled = new Map();
+
 /** @param {import('./api.js').ClusterInfo} cluster */
 export function addSample({ nodes }) {
   const at = Date.now();
-  const activities = nodes.flatMap(node => node.info?.activity ?? []);
-  /** @param {keyof import('./api.js').Activity} field */
-  const slowest = field => activities.flatMap(activity => activity[field] ?? []).sort((a, b) => b - a)[0];
-  const rate = activities.reduce((sum, activity) => sum + activity.committedPerSecond, 0);
+  const byNode = nodes.filter(node => node.info).map(newSeconds);
+  /** @param {'commitP50Millis' | 'commitP99Millis'} field */
+  const slowest = field => byNode.flat().flatMap(second => second[field] ?? []).sort((a, b) => b - a)[0];
+  const rate = byNode.flatMap(seconds => seconds.map(({ committed }) => committed / seconds.length))
+    .reduce((sum, part) => sum + part, 0);
   samples = samples.filter(sample => sample.at < at && at - sample.at <= SPANS_MILLIS.at(-1));
   samples.push({ at, rate, p50: slowest('commitP50Millis'), p99: slowest('commitP99Millis') });
+}
+
+/**
+ * Returns a node's seconds since the previous sample. Polls are over a second apart, so the latest alone would miss
+ * bursts. A node of 0.10 reports only that one.
+ * @type {(node: import('./api.js').ClusterNode) => import('./api.js').Second[]}
+ */
+function newSeconds({ node, info: { boot, activity } }) {
+  const [latest, ...earlier] = activity.recent ?? [{ ...activity, committed: activity.committedPerSecond }];
+  const before = sampled.get(node);
+  sampled.set(node, { boot, number: latest.number });
+  return [latest, ...earlier.filter(({ number }) => before?.boot === boot && number > before.number)];
 }
 
 export function showCharts() {

@@ -1,6 +1,6 @@
 // The locks, leases and maps of one of this node's coordination groups.
 import { get, list, post } from './api.js';
-import { badge, byId, html, notice, onButton, show, table, valueOf } from './dom.js';
+import { badge, byId, html, notice, onButton, reveal, show, table, valueOf } from './dom.js';
 import { UNKNOWN, count, plural, visible, words } from './format.js';
 import { bindKeyControls, refreshKeys, selectMap } from './keys.js';
 import { Pager } from './pager.js';
@@ -16,8 +16,11 @@ const lists = [
 export function bindCoordinationControls() {
   byId('coordination-group').addEventListener('change', startOver);
   byId('token').addEventListener('change', () => lists.forEach(each => each.reset()));
-  onButton('leases', ({ lease, client }) => revoke(lease, client));
-  onButton('maps', ({ map }) => selectMap(map));
+  onButton('leases', revoke);
+  onButton('maps', button => {
+    selectMap(button.dataset.map);
+    byId('map').scrollIntoView({ block: 'nearest' });
+  });
   bindKeyControls();
 }
 
@@ -34,6 +37,9 @@ export async function refreshCoordination() {
   refreshKeys();
 }
 
+/** @param {Error & {status?: number}} error */
+const reason = error => (error.status === 401 ? 'Enter the admin token above.' : error.message);
+
 function startOver() {
   lists.forEach(each => each.reset());
   selectMap('');
@@ -45,6 +51,7 @@ function panel(route, describe) {
   const pager = new Pager(`${route}-pages`, load);
   let latestRequest = 0;
   let loading = false;
+  let failed = false;
   let denied = false; // rejected credentials are not sent again
 
   async function load() {
@@ -55,9 +62,11 @@ function panel(route, describe) {
     if (request !== latestRequest) return;
     loading = false;
     denied = page.status === 401 || page.status === 403;
-    const reason = page.status === 401 ? 'Enter the admin token above.' : page.message;
-    show(route, page instanceof Error ? notice('warn', `Cannot list the ${route}`, reason) : describe(page[route]));
+    show(route, page instanceof Error ? notice('warn', `Cannot list the ${route}`, reason(page)) : describe(page[route]));
     pager.show(page.next);
+    // A list that fails shrinks to one notice, which must not take the user's place out of view.
+    if (page instanceof Error && !failed) document.activeElement.closest('.list')?.scrollIntoView({ block: 'nearest' });
+    failed = page instanceof Error;
   }
 
   return {
@@ -129,11 +138,13 @@ function describeMaps(maps) {
   ]);
 }
 
-/** @type {(lease: string, client: string) => Promise<void>} */
-async function revoke(lease, client) {
+/** @param {HTMLButtonElement} button */
+async function revoke(button) {
+  const { lease, client } = button.dataset;
   const name = `lease ${lease} of ${client}`;
   if (!confirm(`Revoke ${name}? After its TTL, its locks pass on and its keys are deleted.`)) return;
   show('revocation', await post('leases/revoke', { group: valueOf('coordination-group'), lease }, valueOf('token')).then(
     () => notice('good', `Revoked ${name}`, 'It ends when its TTL has passed.'),
-    error => notice('bad', error.refused ? `Did not revoke ${name}` : `May have revoked ${name}`, error.message)));
+    error => notice('bad', error.refused ? `Did not revoke ${name}` : `May have revoked ${name}`, reason(error))));
+  reveal('revocation', button);
 }

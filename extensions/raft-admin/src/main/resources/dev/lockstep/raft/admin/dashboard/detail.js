@@ -2,7 +2,7 @@
 import { get } from './api.js';
 import { badge, byId, html, note, notice, show, table } from './dom.js';
 import { describeFault } from './events.js';
-import { count, words } from './format.js';
+import { UNKNOWN, count, words } from './format.js';
 
 let latestRequest = 0;
 let shown = '';
@@ -34,15 +34,19 @@ function describe({ status, peers }) {
       ['State', state],
       ['Votes', peer => (peer.voter ? 'Yes' : 'No')],
       ['Stage', peer => words(peer.stage)],
-      ['Match', peer => count(peer.match), 'number'],
-      ['Lag (entries)', peer => count(peer.lagEntries), 'number'],
-      ['Lag (ms)', peer => count(peer.lagMillis), 'number'],
+      ['Match', measured('match'), 'number'],
+      ['Lag (entries)', measured('lagEntries'), 'number'],
+      ['Lag (ms)', measured('lagMillis'), 'number'],
     ])),
   ];
 }
 
+/** @type {(field: 'match' | 'lagEntries' | 'lagMillis') => (peer: import('./api.js').PeerInfo) => string} */
+const measured = field => peer => (peer.lagUnknown ? UNKNOWN : count(peer[field]));
+
 /** @param {import('./api.js').PeerInfo} peer */
-function state({ reachable, caughtUp }) {
+function state({ reachable, lagUnknown, caughtUp }) {
   if (!reachable) return badge('bad', 'Unreachable');
+  if (lagUnknown) return badge('warn', 'Not confirmed');
   return caughtUp ? badge('good', 'Caught up') : badge('warn', 'Behind');
 }

@@ -16,11 +16,11 @@ export const byId = id => document.getElementById(id);
 export const valueOf = id => /** @type {HTMLInputElement} */ (byId(id)).value;
 
 /**
- * Passes the data attributes of each button that is clicked within an element, whose content may be replaced.
- * @type {(id: string, clicked: (data: DOMStringMap) => void) => void}
+ * Passes each button that is clicked within an element, whose content may be replaced.
+ * @type {(id: string, clicked: (button: HTMLButtonElement) => void) => void}
  */
 export const onButton = (id, clicked) =>
-  byId(id).addEventListener('click', ({ target }) => target instanceof HTMLButtonElement && clicked(target.dataset));
+  byId(id).addEventListener('click', ({ target }) => target instanceof HTMLButtonElement && clicked(target));
 
 /** @type {(namespace: string) => (tag: string, attributes?: Attributes, ...children: Content[]) => Element} */
 const builder = namespace => (tag, attributes = {}, ...children) => {
@@ -63,12 +63,28 @@ export function table(rows, empty, columns) {
 
 /**
  * Sets an element's content. Unchanged nodes stay, so that focus and selected text survive a refresh and screen
- * readers announce only changes.
+ * readers announce only changes. If the focused element goes, the focus moves to this one, not to the top of the page.
  * @param {string} id
  * @param {...Content} content
  */
 export function show(id, ...content) {
-  patch(byId(id), html('div', {}, ...content));
+  const target = byId(id);
+  const focused = target.contains(document.activeElement) ? document.activeElement : undefined;
+  patch(target, html('div', {}, ...content));
+  if (focused?.isConnected === false) {
+    target.tabIndex = -1;
+    target.focus({ preventScroll: true });
+  }
+}
+
+/**
+ * Scrolls until an answer, which sticks to the bottom of the window, is whole and does not cover its button.
+ * @type {(id: string, button: Element) => void}
+ */
+export function reveal(id, button) {
+  const answer = byId(id);
+  if (!button.isConnected) return answer.scrollIntoView({ block: 'nearest' });
+  scrollBy(0, Math.max(0, button.closest('tr').getBoundingClientRect().bottom + answer.offsetHeight - innerHeight));
 }
 
 /** @type {(target: Element, source: Element) => void} */

@@ -13,7 +13,7 @@ const TONES = { CRITICAL: 'bad', WARNING: 'warn', NOT_CHECKED: 'plain' };
 /** @type {(message: string) => Finding[]} */
 const notChecked = message => [{ check: 'all', severity: 'NOT_CHECKED', nodes: [], message }];
 
-let latest = notChecked('The checks have not finished yet.');
+let latest = notChecked('The first results have yet to arrive.');
 let askedAt = 0;
 let askedFor = '';
 let asking = false;
@@ -21,11 +21,15 @@ let asking = false;
 /** Returns the latest causes, worst first, and then the checks that could not run. */
 export const findings = () => latest;
 
+/** @param {Finding[]} all */
+export const noCheckRan = all => all.some(({ check }) => check === 'all');
+
 /**
  * Counts a check once, however many nodes it could not run on, as `lockstep status` does.
  * @param {Finding[]} all
  */
 export function uncheckedCount(all) {
+  if (noCheckRan(all)) return 'no check ran';
   const checks = new Set(all.filter(({ severity }) => severity === 'NOT_CHECKED').map(({ check }) => check));
   return checks.size ? `${plural(checks.size, 'check')} could not run` : '';
 }
@@ -50,7 +54,7 @@ export async function refreshFindings({ nodes, unavailableGroups, outage }) {
       ?? ['CRITICAL', 'WARNING'].flatMap(having);
     latest = [...alarms, ...having('NOT_CHECKED')];
   } catch (error) {
-    latest = notChecked(`The checks could not run (${error.message}).`);
+    latest = notChecked(`The request failed (${error.message}), and will be repeated.`);
   } finally {
     asking = false;
   }
@@ -58,8 +62,9 @@ export async function refreshFindings({ nodes, unavailableGroups, outage }) {
 
 export function showFindings() {
   const alarms = latest.filter(({ severity }) => severity !== 'NOT_CHECKED');
-  const unchecked = latest.filter(({ severity }) => severity === 'NOT_CHECKED');
-  show('findings', ...(alarms.length ? alarms.map(describe) : [note('The checks that ran found no problem.')]));
+  const unchecked = noCheckRan(latest) ? [] : latest.filter(({ severity }) => severity === 'NOT_CHECKED');
+  const summary = noCheckRan(latest) ? `No check ran. ${latest[0].message}` : 'The checks that ran found no problem.';
+  show('findings', ...(alarms.length ? alarms.map(describe) : [note(summary)]));
   byId('unchecked').hidden = unchecked.length === 0;
   show('unchecked-count', uncheckedCount(unchecked));
   show('unchecked-list', ...byReason(unchecked).map(describe));

@@ -1,6 +1,6 @@
 // Watches the keys of the selected map. A value is fetched only when the user asks for it.
 import { post } from './api.js';
-import { byId, html, note, notice, onButton, show, table, valueOf } from './dom.js';
+import { byId, html, note, notice, onButton, reveal, show, table, valueOf } from './dom.js';
 import { UNKNOWN, bytes, visible } from './format.js';
 import { Pager } from './pager.js';
 
@@ -9,6 +9,8 @@ const WAIT_MILLIS = 5000;
 const pager = new Pager('keys-pages', restart);
 let map = '';
 let shownKey = '';
+/** @type {Element | undefined} the button whose value has yet to be shown */
+let clicked;
 
 /**
  * The state of the watch. A restart replaces it, so that late responses can be told apart.
@@ -19,8 +21,9 @@ let watch = {};
 export function bindKeyControls() {
   byId('token').addEventListener('change', restart);
   byId('prefix').addEventListener('change', () => selectMap(map));
-  onButton('keys', ({ key }) => {
-    shownKey = key === shownKey ? '' : key;
+  onButton('keys', button => {
+    shownKey = button.dataset.key === shownKey ? '' : button.dataset.key;
+    clicked = shownKey ? button : undefined;
     restart();
   });
 }
@@ -61,6 +64,8 @@ export async function refreshKeys() {
     show('keys', describeKeys(page.entries));
     show('value', ...value);
     pager.show(page.next);
+    if (clicked) reveal('value', clicked);
+    clicked = undefined;
   } catch (error) {
     if (current !== watch) return;
     current.listed = undefined;
@@ -90,7 +95,7 @@ function describeKeys(entries) {
 /** @param {import('./api.js').MapEntry} entry */
 const describeValue = ({ key, value, encoding }) => [
   note(`Value of ${visible(key)}${encoding === 'base64' ? ', in Base64' : ''}`),
-  html('pre', { class: 'scroll short' }, value.split('\n').map(visible).join('\n')),
+  html('pre', { class: 'scroll' }, value.split('\n').map(visible).join('\n')),
 ];
 
 /** @param {Error} error */

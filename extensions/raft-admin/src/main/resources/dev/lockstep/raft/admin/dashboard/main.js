@@ -8,19 +8,24 @@ import { showEvents } from './events.js';
 import { findings, refreshFindings, showFindings } from './findings.js';
 import { nodeLink, time } from './format.js';
 import { bindGroupControls, refreshGroups } from './groups.js';
-import { showNodes } from './nodes.js';
+import { showNodes, verdict } from './nodes.js';
 
 const POLL_MILLIS = 1000;
 const STALE_MILLIS = 6000;
+const HIDDEN_POLL_MILLIS = 5000;
+/** A browser may run a hidden tab's timers only once a minute. */
+const HIDDEN_STALE_MILLIS = 90_000;
 
 /** @type {import('./api.js').ClusterInfo | undefined} */
 let cluster;
 let updatedAt = 0;
+let askedAt = 0;
 let failure = '';
 let paused = false;
 
 async function poll() {
-  if (!paused && !document.hidden) {
+  if (!paused && (!document.hidden || Date.now() - askedAt >= HIDDEN_POLL_MILLIS)) {
+    askedAt = Date.now();
     try {
       await refresh();
     } catch (error) {
@@ -44,22 +49,36 @@ async function refresh() {
   updatedAt = Date.now();
   failure = '';
   showFreshness();
+  // A hidden tab only keeps its title current, and must not keep a coordination group from becoming quiescent.
+  if (document.hidden) return;
   await Promise.all([refreshGroups(cluster), refreshDetail(), refreshCoordination()]);
 }
 
 function showHealth() {
   showNodes(cluster, findings());
   showFindings();
+  showTitle();
 }
+
+function showTitle() {
+  document.title = [describeState(), cluster?.cluster, 'Lockstep'].filter(Boolean).join(' · ');
+}
+
+function describeState() {
+  if (paused) return 'Paused';
+  if (failure) return 'Not responding';
+  if (!cluster) return '';
+  return isStale() ? 'Stale' : verdict(cluster, findings())[1].split(':')[0];
+}
+
+const isStale = () => Date.now() - updatedAt > (document.hidden ? HIDDEN_STALE_MILLIS : STALE_MILLIS);
 
 function showFreshness() {
   const warnings = describeStaleness();
   show('connection', ...warnings);
   document.body.classList.toggle('stale', warnings.length > 0 && !paused);
-  if (cluster) {
-    show('updated', `Seen from ${cluster.node} · updated ${time(updatedAt)}`);
-    document.title = `${cluster.cluster} · Lockstep`;
-  }
+  if (cluster) show('updated', `Seen from ${cluster.node} · updated ${time(updatedAt)}`);
+  showTitle();
 }
 
 function describeStaleness() {
@@ -72,8 +91,7 @@ function describeStaleness() {
     return [notice('bad', `Node ${cluster.node} is not responding`, `${age} Retrying (${failure}).`,
       ...(others.length ? [' The cluster may still be available. Try another node:', ...others] : []))];
   }
-  const stale = Date.now() - updatedAt > STALE_MILLIS;
-  return stale ? [notice('warn', 'The data is stale', `${age} Waiting for node ${cluster.node}.`)] : [];
+  return isStale() ? [notice('warn', 'The data is stale', `${age} Waiting for node ${cluster.node}.`)] : [];
 }
 
 byId('pause').addEventListener('click', () => {

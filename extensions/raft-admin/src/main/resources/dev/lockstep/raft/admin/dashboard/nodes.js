@@ -1,6 +1,6 @@
 // The cluster's verdict and the table of nodes.
 import { badge, html, note, notice, show, table } from './dom.js';
-import { uncheckedCount } from './findings.js';
+import { noCheckRan, uncheckedCount } from './findings.js';
 import { UNKNOWN, bytes, count, nodeLink, plural, roleBadge } from './format.js';
 
 /** @typedef {import('./api.js').ClusterInfo} ClusterInfo */
@@ -23,15 +23,13 @@ export function showNodes(cluster, findings) {
   const banner = notice(tone, outage?.headline ?? title, outage?.advice ?? details);
   if (outage) banner.append(note(cluster.unavailableGroups > 0 ? details : `${title} · ${details}`));
   show('verdict', banner);
-  // Only a leader measures lag, and only of a node that it reaches.
-  const hasLeader = cluster.nodes.some(({ info }) => info?.leading > 0);
   show('nodes', table(cluster.nodes, 'No nodes.', [
     ['Node', name],
     ['State', node => badge(...state(node, findings))],
     ['Role', role],
     ['Term', node => count(node.info?.onlyGroup?.term), 'number'],
     ['Applied', node => count(node.info?.onlyGroup?.applied), 'number'],
-    ['Lag (entries)', node => (hasLeader && node.state !== 'DOWN' ? count(node.lagEntries) : UNKNOWN), 'number'],
+    ['Lag (entries)', node => (node.lagUnknown ? UNKNOWN : count(node.lagEntries)), 'number'],
     ['Memory', memory],
     ['Fullest quota', quota, 'number'],
     ['Safe to stop', node => (node.safeToStop ? 'Yes' : 'No')],
@@ -62,10 +60,11 @@ function notes({ error, info, reason }) {
 }
 
 /** @type {(cluster: ClusterInfo, findings: Finding[]) => Condition} */
-function verdict({ groups, unavailableGroups, failuresTolerated, nodes }, findings) {
+export function verdict({ groups, unavailableGroups, failuresTolerated, nodes }, findings) {
   if (unavailableGroups > 0) return ['bad', `${plural(unavailableGroups, 'group')} without a confirmed quorum`];
   const tolerated = failuresTolerated === 0 ? 'no further failure' : plural(failuresTolerated, 'node failure');
   const margin = groups === 0 ? 'no groups are open' : `tolerates ${tolerated}`;
+  if (has(findings.filter(({ check }) => check === 'quota'), 'CRITICAL')) return ['bad', 'Writes are refused: a quota is full'];
   if (has(findings, 'CRITICAL')) return ['bad', `Critical: ${margin}`];
   const members = nodes.filter(node => node.info || node.voterIn + node.learnerIn > 0);
   const degraded = members.some(({ state, error, info }) => info ? error || !info.ready : state === 'DOWN');
@@ -76,7 +75,7 @@ function verdict({ groups, unavailableGroups, failuresTolerated, nodes }, findin
   if (degraded) return ['warn', `Degraded: ${margin}`];
   const warnings = findings.filter(({ severity }) => severity === 'WARNING').length;
   const advice = warnings === 0 ? '' : `, with ${plural(warnings, 'warning')}`;
-  const checked = nodes.every(node => node.info?.findings) && !findings.some(({ check }) => check === 'all');
+  const checked = nodes.every(node => node.info?.findings) && !noCheckRan(findings);
   return checked ? ['good', `Healthy${advice}: ${margin}`] : ['plain', `Available${advice}: ${margin}`];
 }
 
@@ -89,7 +88,7 @@ function state({ node, state, error, info }, all) {
   if (!info.ready) return ['warn', 'Not ready'];
   if (has(findings, 'WARNING')) return ['warn', 'Warning'];
   if (error) return ['warn', 'Degraded'];
-  return info.findings ? ['good', 'Ready'] : ['plain', 'Not checked'];
+  return info.findings && !noCheckRan(all) ? ['good', 'Ready'] : ['plain', 'Not checked'];
 }
 
 /**

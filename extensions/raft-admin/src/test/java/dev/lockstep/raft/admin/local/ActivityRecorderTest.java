@@ -29,18 +29,42 @@ class ActivityRecorderTest {
                     });
 
     @Test
-    void reportsTheLastCompleteSecond() {
-        recorder.roleChanged(GROUP, Role.LEADER, 1, NodeId.of("a"));
-        recorder.applied(GROUP, 0, 0, 7);
-        recorder.applied(GroupId.of("followed"), 0, 0, 3);
+    void reportsTheLastCompleteSeconds() {
+        recorder.applied(GROUP, 0, 0, 10);
+        recorder.entriesCommitted(GROUP, 7);
         for (long millis = 100; millis > 0; millis--) {
             recorder.committed(GROUP, millis * 1_000_000);
         }
         seconds++;
-        assertThat(recorder.activity()).isEqualTo(new Activity(0, 10, 7, 50.0, 99.0));
-        recorder.applied(GROUP, 0, 0, 7);
+        assertThat(recorder.activity())
+                .usingRecursiveComparison()
+                .ignoringFields("recent")
+                .isEqualTo(new Activity(0, 10, 7, 50.0, 99.0, null));
+        recorder.entriesCommitted(GROUP, 3);
         seconds += 2;
-        assertThat(recorder.activity()).isEqualTo(new Activity(0, 0, 0, null, null));
+        assertThat(recorder.activity().committedPerSecond()).isZero();
+        assertThat(recorder.activity().recent())
+                .startsWith(
+                        new Activity.Second(2, 0, null, null),
+                        new Activity.Second(1, 3, null, null),
+                        new Activity.Second(0, 7, 50.0, 99.0));
+    }
+
+    @Test
+    void listsOnlyTheElectionsWhoseTimeItKnows() {
+        recorder.roleChanged(GROUP, Role.FOLLOWER, 1, NodeId.of("found-at-start"));
+        recorder.roleChanged(GROUP, Role.FOLLOWER, 2, null);
+        recorder.roleChanged(GROUP, Role.FOLLOWER, 2, NodeId.of("seen"));
+        recorder.roleChanged(GROUP, Role.PRE_CANDIDATE, 2, null);
+        seconds += 60;
+        recorder.roleChanged(GROUP, Role.FOLLOWER, 3, null);
+        recorder.roleChanged(GROUP, Role.FOLLOWER, 3, NodeId.of("found-after-partition"));
+        recorder.roleChanged(GROUP, Role.CANDIDATE, 4, null);
+        seconds += 60;
+        recorder.roleChanged(GROUP, Role.LEADER, 4, NodeId.of("self"));
+        assertThat(recorder.elections())
+                .extracting(Election::leader)
+                .containsExactly("self", "seen");
     }
 
     @Test

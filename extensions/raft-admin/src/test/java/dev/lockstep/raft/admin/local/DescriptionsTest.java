@@ -2,6 +2,8 @@ package dev.lockstep.raft.admin.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.gson.Gson;
+import dev.lockstep.raft.admin.api.PeerInfo;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
@@ -15,6 +17,7 @@ import dev.lockstep.raft.node.GroupStatus;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
 
 class DescriptionsTest {
@@ -31,6 +34,37 @@ class DescriptionsTest {
                                 peer(Stage.PROBING, 9, 5),
                                 peer(Stage.SNAPSHOT, 9, 5)))
                 .noneMatch(Descriptions::isCaughtUp);
+    }
+
+    @Test
+    void lagOfAProbedPeerIsKnownOnlyWhileItResponds() {
+        LongFunction<PeerInfo> silentFor =
+                nanos ->
+                        Descriptions.peer(
+                                new PeerProgress(
+                                        B,
+                                        true,
+                                        true,
+                                        9,
+                                        10,
+                                        0,
+                                        0,
+                                        0,
+                                        0,
+                                        0,
+                                        Stage.PROBING,
+                                        nanos,
+                                        0),
+                                List.of());
+        assertThat(silentFor.apply(0)).matches(peer -> !peer.lagUnknown() && peer.caughtUp());
+        assertThat(silentFor.apply(2_000_000_000L))
+                .matches(peer -> peer.lagUnknown() && !peer.caughtUp());
+    }
+
+    @Test
+    void detailFromALeaderWithoutTheFieldStillMarksADeadPeer() {
+        String json = "{node: b, reachable: false, stage: PROBING, match: 0, lagEntries: 1}";
+        assertThat(new Gson().fromJson(json, PeerInfo.class).lagUnknown()).isTrue();
     }
 
     @Test

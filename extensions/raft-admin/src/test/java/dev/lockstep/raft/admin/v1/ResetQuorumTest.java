@@ -104,6 +104,6 @@ class ResetQuorumTest {
     }
 
     private static PeerInfo peer(String node, boolean voter, boolean reachable, long match) {
-        return new PeerInfo(node, voter, reachable, "", match, 0, 0, true, 1);
+        return new PeerInfo(node, voter, reachable, "", match, 0, 0, true, 1, false);
     }
 }
