@@ -155,10 +155,10 @@ class DashboardFiguresTest {
         view("n1");
         sees("#detail", "n3\tCaught up\tYes\tReplicating");
         stop("n3");
-        stop("n1"); // the next term begins without n3
-        SOON.until(start("n1", LEADS).open("orders", new Orders(false))::hasBeenReady);
+        // The next term begins without n3.
+        hosts.get("n1").group("orders").transferLeadership(NodeId.of("n2")).join();
+        sees("#detail", "Reported by n2");
         moveLeadershipToN1();
-        view("n1");
         sees("#detail", "n3\tUnreachable\tYes\tProbing");
         assertThat(tab.text("#detail")).contains("n3\tUnreachable\tYes\tProbing\t–\t–\t–");
 

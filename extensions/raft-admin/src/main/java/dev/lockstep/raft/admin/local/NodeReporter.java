@@ -84,7 +84,7 @@ public final class NodeReporter {
                         groups.stream()
                                 .map(
                                         group ->
-                                                group.report()
+                                                loadedReport(group)
                                                         .thenAccept(
                                                                 report ->
                                                                         responses.put(
@@ -93,6 +93,19 @@ public final class NodeReporter {
                                 .toArray(CompletableFuture<?>[]::new))
                 .orTimeout(REPORT_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .handleAsync((unused, failure) -> assemble(groups, responses), executor);
+    }
+
+    /**
+     * A request that waited for the replica to load is answered before the stored configuration is
+     * published. The replica would then look empty, so it is asked once more.
+     */
+    private static CompletableFuture<GroupReport> loadedReport(RaftGroup group) {
+        return group.report()
+                .thenCompose(
+                        first ->
+                                first.status().configuration() == null
+                                        ? group.report()
+                                        : CompletableFuture.completedFuture(first));
     }
 
     private NodeReport assemble(List<RaftGroup> groups, Map<String, GroupReport> responses) {

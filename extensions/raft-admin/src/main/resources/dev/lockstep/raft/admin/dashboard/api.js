@@ -70,7 +70,7 @@ export const post = (route, body, token) => call(`v1/${route}`, {
 async function call(url, request, token = '') {
   const invalid = token.trim().match(/[^ -~]/u);
   if (invalid) {
-    const message = `Nothing was sent: the token contains ${visible(invalid[0])}, but a token is plain ASCII. Paste it again.`;
+    const message = `Nothing was sent: the token contains ${visible(invalid[0])}, which is not ASCII. Paste it again.`;
     throw Object.assign(new Error(message), { refused: true });
   }
   const headers = { ...request.headers, ...(token.trim() ? { Authorization: `Bearer ${token.trim()}` } : {}) };

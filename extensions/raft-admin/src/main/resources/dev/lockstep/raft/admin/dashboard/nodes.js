@@ -64,7 +64,8 @@ export function verdict({ groups, unavailableGroups, failuresTolerated, nodes },
   if (unavailableGroups > 0) return ['bad', `${plural(unavailableGroups, 'group')} without a confirmed quorum`];
   const tolerated = failuresTolerated === 0 ? 'no further failure' : plural(failuresTolerated, 'node failure');
   const margin = groups === 0 ? 'no groups are open' : `tolerates ${tolerated}`;
-  if (has(findings.filter(({ check }) => check === 'quota'), 'CRITICAL')) return ['bad', 'Writes are refused: a quota is full'];
+  const quotas = findings.filter(({ check }) => check === 'quota');
+  if (has(quotas, 'CRITICAL')) return ['bad', 'Writes are refused: a quota is full'];
   if (has(findings, 'CRITICAL')) return ['bad', `Critical: ${margin}`];
   const members = nodes.filter(node => node.info || node.voterIn + node.learnerIn > 0);
   const degraded = members.some(({ state, error, info }) => info ? error || !info.ready : state === 'DOWN');
