@@ -35,7 +35,7 @@ class ReleasedNamesIT {
     private static Set<String> names(Path root, Version version) throws Exception {
         Set<String> names = new TreeSet<>(commandsAndFlags(version));
         String keys = Files.readString(root.resolve("docs/reference/configuration.md"));
-        add(names, "key", keys, "(?m)^\\| `([a-z][^`]*)`");
+        add(names, "key", keys, "(?m)^\\| `([a-z][^`=]*)`"); // with =, it is an example
         add(names, "spring", Files.readString(root.resolve(SPRING)), "\"name\": \"([^\"]+)\"");
         String metrics = Files.readString(root.resolve(METRICS));
         String metric = "(?m)^\\| `(lockstep\\.[^`]+)` \\| ";
