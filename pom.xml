@@ -67,6 +67,7 @@
 
         <!-- Libraries -->
         <jspecify.version>1.0.1</jspecify.version>
+        <kotlin.version>2.5.0</kotlin.version>
         <logback.version>1.6.10</logback.version>
         <protobuf.version>4.37.1</protobuf.version>
         <slf4j.version>2.0.20</slf4j.version>

@@ -17,6 +17,7 @@
 
     <properties>
         <grpc.version>1.86.0</grpc.version>
+        <kotlinx-coroutines.version>1.11.0</kotlinx-coroutines.version>
         <older-protobuf.version>4.28.2</older-protobuf.version>
         <protobuf-util.version>3.25.9</protobuf-util.version>
         <oldest-slf4j.version>1.7.36</oldest-slf4j.version>

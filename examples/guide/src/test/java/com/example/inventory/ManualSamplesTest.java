@@ -10,10 +10,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the Java blocks of the manual are excerpts of sources that the build compiles. */
+/** Checks that the code blocks of the manual are excerpts of sources that the build compiles. */
 class ManualSamplesTest {
     private static final Path ROOT = Path.of("../..");
-    private static final Pattern BLOCK = Pattern.compile("```java\\R(.*?)```", Pattern.DOTALL);
 
     @Test
     void everyJavaBlockIsCompiled() throws IOException {
@@ -37,7 +36,18 @@ class ManualSamplesTest {
                         "docs/reference/rocksdb.md",
                         "docs/reference/snapshots.md",
                         "docs/reference/state-machine.md");
-        List<String> blocks = BLOCK.matcher(manual).results().map(block -> block.group(1)).toList();
+        assertBlocksAreIn(sources, "java", manual);
+    }
+
+    @Test
+    void everyBlockOfTheKotlinGuideIsCompiled() throws IOException {
+        String sources = unindent(read(".kt", "compatibility/consumers/src/it/kotlin/src"));
+        assertBlocksAreIn(sources, "kotlin", read(".md", "docs/guides/kotlin.md"));
+    }
+
+    private static void assertBlocksAreIn(String sources, String language, String manual) {
+        Pattern fence = Pattern.compile("```" + language + "\\R(.*?)```", Pattern.DOTALL);
+        List<String> blocks = fence.matcher(manual).results().map(block -> block.group(1)).toList();
 
         assertThat(blocks)
                 .isNotEmpty()
