@@ -20,7 +20,6 @@
         <!-- Jackson 2, which Spring Boot 3.5 and 4 both manage. Jackson 3 shares its annotations. -->
         <jackson-core.version>2.23.1</jackson-core.version>
         <jackson-annotations.version>2.23</jackson-annotations.version>
-        <kotlin.version>2.5.0</kotlin.version>
     </properties>
 
     <dependencies>

@@ -50,12 +50,18 @@ record Absence(Meaning meaning, @Nullable Object value, boolean omitted, boolean
         // Release 0.10 did not see Kotlin's question marks. It omitted an empty "List<T>?", and it
         // cannot read a state, result or event that omits the null of a "String?".
         boolean meansNull = annotated || (allowsNull && !hasEmpty);
+        // An event is compared between releases, so a new property must not change its bytes.
+        boolean omitsNull =
+                annotated
+                        || purpose == Purpose.REQUEST
+                        || (purpose == Purpose.EVENT
+                                && !part.field().getDeclaringClass().isRecord());
         if (initializer == null
                 || (meansNull
                         ? initializer.constant() && initializer.value() == null
                         : isEmpty(initializer, shape))) {
             return meansNull
-                    ? new Absence(Meaning.NULL, null, annotated || purpose == Purpose.REQUEST, true)
+                    ? new Absence(Meaning.NULL, null, omitsNull, true)
                     : new Absence(Meaning.EMPTY, null, true, allowsNull);
         }
         if (!hasEmpty && !meansNull) {

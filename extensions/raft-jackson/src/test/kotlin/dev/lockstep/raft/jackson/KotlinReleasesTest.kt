@@ -50,7 +50,7 @@ class KotlinReleasesTest {
         val state = State(mapOf("b" to put, "a" to put.copy(count = 0u)), null, null, null, emptyList())
     }
 
-    private inline fun <reified C : Any, reified S : Any> assertAsReleased(command: C, state: S) {
+    private inline fun <reified C : Any, reified S : Any> assertAsReleased(command: C, state: S, released: String) {
         val holder = holder(state)
         val stored =
             listOf(
@@ -60,7 +60,7 @@ class KotlinReleasesTest {
                 holder.json(),
                 "${holder.stateHasher()!!.scheme()} ${holder.hash()} ${holder.parts().hashCode()}",
             )
-        assertThat(stored).isEqualTo(RELEASED.lines())
+        assertThat(stored).isEqualTo(released.lines())
         assertThat(decode<C>(stored[0])).isEqualTo(command)
         assertThat(holder.load(stored[3])).isEqualTo(state)
         assertThat(resultCodec<S>().decode(Payload.of(stored[2]))).isEqualTo(state)
@@ -68,12 +68,27 @@ class KotlinReleasesTest {
 
     @Test
     fun jvmRecordKeepsItsBytesSchemaAndHash() {
-        assertAsReleased(Records.put, Records.state)
+        assertAsReleased(Records.put, Records.state, RELEASED)
     }
 
     @Test
-    fun droppingJvmRecordChangesNothing() {
-        assertAsReleased(Classes.put, Classes.state)
+    fun droppingJvmRecordChangesOnlyTheNullsOfAnEvent() {
+        val event = """{"State":{"limit":null,"none":null,"note":null,"""
+        assertAsReleased(Classes.put, Classes.state, RELEASED.replace(event, """{"State":{"none":null,"""))
+        val released = Payload.of(RELEASED.lines()[2])
+        assertThat(JsonCodecs.ofEvents(Classes.State::class.java).decode(released)).isEqualTo(Classes.state)
+    }
+
+    object First {
+        data class Done(val id: Long)
+    }
+
+    data class Done(val id: Long, val note: String? = null)
+
+    @Test
+    fun newNullablePropertyLeavesAnEventUnchanged() {
+        assertThat(JsonCodecs.ofEvents(Done::class.java).encode(Done(1)))
+            .isEqualTo(JsonCodecs.ofEvents(First.Done::class.java).encode(First.Done(1)))
     }
 
     data class Put(val user: UserId, val queue: String?, val tags: List<String?>)
