@@ -75,7 +75,7 @@ record Absence(Meaning meaning, @Nullable Object value, boolean omitted, boolean
                     place,
                     "release 0.10 omitted zero, false and empty values of a @JvmRecord class, so"
                             + " data without this property may mean either such a value or its"
-                            + " default. "
+                            + " default, which is not known to be empty. "
                             + ambiguityRemedy()
                             + ". If no data has been stored yet, remove @JvmRecord instead");
         }

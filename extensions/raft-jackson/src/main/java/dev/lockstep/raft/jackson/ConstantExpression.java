@@ -29,7 +29,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,7 +49,8 @@ final class ConstantExpression {
                             "java\\.math\\.Big\\w+\\.(<init>|valueOf)",
                             "java\\.time\\.(Duration|Instant|Local\\w+|YearMonth|ZoneOffset)\\.of\\w*",
                             "java\\.util\\.(Array|Linked|Tree|Hash|Enum)\\w*(List|Deque|Set|Map)\\.(<init>|noneOf)",
-                            "java\\.util\\.Optional\\.empty",
+                            "(java\\.util\\.concurrent\\.(Concurrent|CopyOnWrite)\\w+|kotlin\\.collections\\.ArrayDeque)\\.<init>",
+                            "java\\.util\\.(Optional\\.(empty|ofNullable)|List\\.of|Collections\\.empty\\w+)",
                             "kotlin\\.collections\\.(Collections|Sets|Maps)Kt\\.(empty\\w+|\\w+Of)",
                             "kotlin\\.TuplesKt\\.to",
                             "kotlin\\.time\\.Duration(Kt\\.toDuration|\\$Companion\\.get(ZERO|INFINITE)-.*)",
@@ -153,12 +156,22 @@ final class ConstantExpression {
         Field field = owner.getDeclaredField(instruction.name().stringValue());
         boolean constant =
                 field.isEnumConstant()
-                        || (KotlinClasses.isKotlin(owner) && field.getName().equals("INSTANCE"))
+                        || isKotlinObject(field)
                         || owner.getName()
                                 .matches("(java\\.(lang|math|time)|kotlin\\.time)\\.\\w+");
         // The field is still null if the initializer of its class is creating the codec.
         Object value = constant && field.trySetAccessible() ? field.get(null) : null;
         return value != null && stack.add(value);
+    }
+
+    /** A companion's field may have the same name, but its class then has state. */
+    private static boolean isKotlinObject(Field field) {
+        Class<?> owner = field.getDeclaringClass();
+        return KotlinClasses.isKotlin(owner)
+                && field.getName().equals("INSTANCE")
+                && field.getType() == owner
+                && Stream.of(owner.getDeclaredFields())
+                        .allMatch(each -> Modifier.isStatic(each.getModifiers()));
     }
 
     private boolean invoke(InvokeInstruction call) throws ReflectiveOperationException {
@@ -212,6 +225,9 @@ final class ConstantExpression {
             return signature.parameterList().equals(List.of(signature.returnType()));
         } else if (name.equals("<init>") && Structure.isRecordLike(owner)) {
             return new KotlinDefaults(owner).isConstantCall(signature.parameterList(), arguments);
+        }
+        if (owner == Set.class || owner == Map.class) {
+            return name.equals("of") && arguments.isEmpty(); // the order of others differs
         }
         return PURE.matcher(owner.getName() + "." + name).matches();
     }

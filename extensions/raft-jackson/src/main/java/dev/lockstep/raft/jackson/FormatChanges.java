@@ -134,6 +134,15 @@ final class FormatChanges {
                                 .formatted(placeOf(record, component), member.omitted(), omitted),
                         true);
             }
+            if (member.omitted().startsWith(OmittedValues.DEFAULT)
+                    && !omitted.equals(member.omitted())
+                    && !omitted.equals(OmittedValues.REQUIRED)) {
+                add(
+                        ("data without %s was read as %s, and is now read as %s. Keep the default, and"
+                                        + " pass the new value where you create the object")
+                                .formatted(placeOf(record, component), member.omitted(), omitted),
+                        true);
+            }
             compare(member.node(), Outline.stored(component.shape()), placeOf(record, component));
         }
         for (Component component : added) {
@@ -145,6 +154,14 @@ final class FormatChanges {
                                         placeOf(record, component),
                                         omitted,
                                         Absence.optionalIn(record.type())),
+                        true);
+            } else if (component.absence().allowsNull()
+                    && !component.nullable()
+                    && component.absence().meaning() == Absence.Meaning.EMPTY) {
+                add(
+                        ("%s is missing from earlier data, where it would read as empty, and the earlier"
+                                        + " release would drop its null. Declare it without the question mark")
+                                .formatted(placeOf(record, component)),
                         true);
             }
         }

@@ -1,6 +1,11 @@
 package dev.lockstep.raft.jackson;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
 import dev.lockstep.raft.jackson.RecordShape.Component;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -18,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class OmittedValues {
     static final String REQUIRED = "required";
     static final String REFUSED = "refused by the constructor";
-    static final String DEFAULT = "its default";
+    static final String DEFAULT = "its default, ";
     static final String REPLACED = "replaced by the constructor";
 
     /** Ends the examples of recursive types. */
@@ -44,7 +49,7 @@ final class OmittedValues {
     /** Returns one of the constants, or a word for the value, such as "zero". */
     static String of(RecordShape record, Component component) {
         if (component.absence().meaning() == Absence.Meaning.DEFAULT) {
-            return component.isRequired() ? REQUIRED : DEFAULT;
+            return component.isRequired() ? REQUIRED : DEFAULT + jsonOfDefault(component);
         }
         Object empty = emptyOf(component);
         if (empty == null && !component.nullable()) {
@@ -76,7 +81,18 @@ final class OmittedValues {
 
     /** Returns whether a release with this result of {@link #of} can leave the component out. */
     static boolean canBeOmitted(String omitted) {
-        return !List.of(REQUIRED, REFUSED, REPLACED, DEFAULT).contains(omitted);
+        return !List.of(REQUIRED, REFUSED, REPLACED).contains(omitted)
+                && !omitted.startsWith(DEFAULT);
+    }
+
+    private static String jsonOfDefault(Component component) {
+        StringWriter json = new StringWriter();
+        try (JsonGenerator out = new JsonFactory().createGenerator(json)) {
+            component.shape().write(component.whenAbsent(null), out, Purpose.RESULT);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return json.toString();
     }
 
     private static @Nullable Object emptyOf(Component component) {

@@ -44,6 +44,11 @@ class KotlinDefaultsTest {
         val sorted: SortedMap<String, Int> = sortedMapOf(),
         val units: EnumSet<TimeUnit> = EnumSet.noneOf(TimeUnit::class.java),
         val byUnit: EnumMap<TimeUnit, Int> = EnumMap(TimeUnit::class.java),
+        val concurrent: Map<String, Int> = java.util.concurrent.ConcurrentHashMap(),
+        val queue: List<String> = ArrayDeque(),
+        val javaList: List<String> = java.util.List.of(),
+        val javaSet: Set<String> = java.util.Set.of(),
+        val javaMap: Map<String, Int> = java.util.Collections.emptyMap(),
     )
 
     @Test
@@ -83,6 +88,40 @@ class KotlinDefaultsTest {
         assertThat(decode<ConstantDefaults>(" $old")).isEqualTo(ConstantDefaults("a"))
         assertThat(changes<Job, ConstantDefaults>()).isEmpty()
         assertThat(roundTrip(ConstantDefaults("a"))).contains(""""queue":"main"""")
+    }
+
+    @JsonTypeName("Job") data class InMain(val id: String, val queue: String = "main")
+
+    @JsonTypeName("Job") data class InOther(val id: String, val queue: String = "other")
+
+    @JsonTypeName("Job") data class InLane(val id: String, val lane: String = "main")
+
+    @JsonTypeName("Job") data class NullableList(val id: String, val allowed: List<String>?)
+
+    @Test
+    fun changeThatGivesOldDataTwoMeaningsIsReported() {
+        assertThat(changes<InMain, InMain>()).isEmpty()
+        assertThat(changes<InMain, InOther>()).singleElement().asString().contains("main", "other", "Keep the default")
+        assertThat(changes<Job, NullableList>()).singleElement().asString().contains("without the question mark")
+    }
+
+    @Test
+    fun renamedPropertyOfAnEventDoesNotReadAsItsDefault() {
+        val event = JsonCodecs.ofEvents(InMain::class.java).encode(InMain("a", "fast"))
+        assertRefused("renamed") { JsonCodecs.ofEvents(InLane::class.java).decode(event) }
+    }
+
+    data class Region(val name: String) {
+        companion object {
+            @JvmField val INSTANCE = Region(System.getProperty("user.name"))
+        }
+    }
+
+    @JsonTypeName("Job") data class InRegion(val id: String, val region: Region = Region.INSTANCE)
+
+    @Test
+    fun fieldOfACompanionIsNoConstant() {
+        assertRefused("not a constant") { decode<InRegion>(old) }
     }
 
     @JsonTypeName("Job") data class RandomId(val id: String, val token: UUID = UUID.randomUUID())
