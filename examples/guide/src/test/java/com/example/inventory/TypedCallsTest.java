@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.lockstep.raft.jackson.JsonCodecs;
 import dev.lockstep.raft.jackson.JsonStateMachine;
 import dev.lockstep.raft.model.HeldBack;
+import dev.lockstep.raft.model.MembershipChange;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftException;
@@ -154,7 +156,21 @@ class TypedCallsTest {
                 .returns(false, NotDone::isRetryable);
         assertThat(failure(follower.read(Payload.of("{"))).isRetryable()).isFalse();
         assertThat(failure(names.execute(new Add("later"))).isRetryable()).isTrue();
-        cluster.isolate(follower.status().node().value());
+        assertThat(failure(group.onLeader().transferLeadership(NodeId.of("typo"))).isRetryable())
+                .isFalse();
+        assertThat(failure(follower.ensureLeader(NodeId.of("typo"))).isRetryable()).isFalse();
+        NodeId self = follower.status().node();
+        assertThat(failure(follower.transferLeadership(self)).isRetryable()).isTrue();
+        cluster.isolate(self.value());
+        cluster.waitUntil("the leader is forgotten", () -> follower.status().leader() == null);
+        assertThat(
+                        failure(
+                                        follower.changeMembers(
+                                                MembershipChange.builder()
+                                                        .remove(self.value())
+                                                        .build()))
+                                .isRetryable())
+                .isTrue();
         assertThat(failure(names.query(new Size())).isRetryable()).isTrue();
     }
 

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.testkit.cluster;
 
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadInfo;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
@@ -19,7 +21,7 @@ final class CallbackWaitDetector {
     private int checks;
 
     /** A wait ends when the cluster is called, or when a thread waits for something else. */
-    private record Wait(long turns, List<Integer> blockers) {}
+    private record Wait(long turns, List<Long> waitCounts) {}
 
     /**
      * Returns the number of earlier checks that have seen the current wait.
@@ -32,7 +34,7 @@ final class CallbackWaitDetector {
     int check(Thread caller, long turns, boolean hasPendingCalls) {
         Wait wait =
                 hasPendingCalls && isIdle(creator) && isIdle(caller)
-                        ? new Wait(turns, List.of(blockerOf(creator), blockerOf(caller)))
+                        ? new Wait(turns, List.of(waitsOf(creator), waitsOf(caller)))
                         : null;
         checks = wait != null && wait.equals(lastWait) ? checks + 1 : 0;
         lastWait = wait;
@@ -48,8 +50,12 @@ final class CallbackWaitDetector {
         Stream.of(creator, caller).distinct().forEach(Thread::interrupt);
     }
 
-    private static int blockerOf(Thread thread) {
-        return System.identityHashCode(LockSupport.getBlocker(thread));
+    /** Changes with each new wait. The JVM counts no waits of a virtual thread. */
+    private static long waitsOf(Thread thread) {
+        ThreadInfo info = ManagementFactory.getThreadMXBean().getThreadInfo(thread.threadId());
+        return info == null
+                ? System.identityHashCode(LockSupport.getBlocker(thread))
+                : info.getWaitedCount();
     }
 
     /** A thread at a breakpoint is runnable, and a sleep ends by itself. */

@@ -93,8 +93,12 @@ public final class Quota {
             long used = usedBytes(pool);
             long limit = pool.limitBytes(effectiveBytes());
             // A pool rarely fills to its last byte, so a refusal counts until the pool changes.
+            // With over 1% free, the write was merely too large.
+            long free = limit - used;
             boolean refusing =
-                    used >= limit || limit - used == freeAtRefusal.getOrDefault(pool, 0L);
+                    free <= 0
+                            || (free <= limit / 100
+                                    && free == freeAtRefusal.getOrDefault(pool, 0L));
             uses.put(pool.name().toLowerCase(Locale.ROOT), new QuotaUse(used, limit, refusing));
         }
         return Collections.unmodifiableMap(uses);

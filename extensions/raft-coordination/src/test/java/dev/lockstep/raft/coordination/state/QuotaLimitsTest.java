@@ -153,6 +153,15 @@ class QuotaLimitsTest {
         replica.apply(put(8500));
         assertThat(machine.quotas().get("data").refusing()).isFalse();
         assertThatThrownBy(() -> replica.apply(put(10_000))).hasMessageContaining("quota");
+        assertThat(machine.quotas().get("data").refusing()).as("one write was too large").isFalse();
+        int free =
+                (int)
+                        (machine.quotas().get("data").quotaBytes()
+                                - machine.quotas().get("data").usedBytes());
+        replica.apply(put(8500 + free - 50));
+        assertThat(machine.quotas().get("data").refusing()).isFalse();
+        assertThatThrownBy(() -> replica.apply(put(8500 + free + 50)))
+                .hasMessageContaining("quota");
         assertThat(machine.quotas().get("data").refusing()).isTrue();
         replica.apply(put(8600));
         assertThat(machine.quotas().get("data").refusing()).isFalse();
