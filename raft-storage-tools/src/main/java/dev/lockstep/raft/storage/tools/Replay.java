@@ -180,8 +180,9 @@ public final class Replay<C, Q, R> implements Closeable {
      *
      * <p>Entries, results and events are compared at every index. States are compared by {@link
      * StateMachine#stateHasher}, {@link StateMachine#stateHash} or the bytes of their snapshots. In
-     * a long log they are sampled and the interval is then narrowed, so a difference in the state
-     * alone that disappears again can be missed.
+     * a log of over 256 entries they are sampled, at each snapshot and at eight more indexes, and
+     * the interval is then narrowed, so a difference in the state alone that disappears again can
+     * be missed.
      *
      * <p>The state with which a replica halted for divergence is compared too. State machines of
      * different classes or hash schemes count as two releases: each restores the other's snapshot

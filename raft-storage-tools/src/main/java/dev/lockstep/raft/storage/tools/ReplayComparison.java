@@ -17,8 +17,14 @@ import org.jspecify.annotations.Nullable;
  * records what a host computed, so each replay switches to its own snapshots as it reaches them.
  */
 final class ReplayComparison<C, R> {
-    /** Bounds the comparisons of whole states in one pass, whose cost grows with the state. */
-    private static final int SAMPLES = 256;
+    /**
+     * The comparisons of whole states in one pass. Each can cost as much as replaying half of a log
+     * that only adds to the state.
+     */
+    private static final int SAMPLES = 8;
+
+    /** A log up to this length is compared at every index. */
+    private static final int SHORT_LOG_ENTRIES = 256;
 
     private final ReplayedReplica<C, R> first;
     private final ReplayedReplica<?, ?> second;
@@ -229,12 +235,15 @@ final class ReplayComparison<C, R> {
                             Kind.STATE, 0, 0, null, "initially, " + atStart.description())
                     : atFirstCommonIndex(from, atStart);
         }
-        ReplayDifference<C, R> found = scan(to);
+        ReplayDifference<C, R> found =
+                scan(to, to - from <= SHORT_LOG_ENTRIES ? SHORT_LOG_ENTRIES : SAMPLES);
         while (found != null
                 && found.earliestIndex() < found.index()
                 && (found.kind() == Kind.STATE || found.kind() == Kind.RESULT)) {
             ReplayDifference<C, R> closer =
-                    reloadAt(found.earliestIndex() - 1).exists() ? null : scan(found.index());
+                    reloadAt(found.earliestIndex() - 1).exists()
+                            ? null
+                            : scan(found.index(), SAMPLES);
             if (closer == null) {
                 break; // the state machine does not repeat itself, so only the interval is known
             }
@@ -250,9 +259,9 @@ final class ReplayComparison<C, R> {
     }
 
     /** Compares from the current index, at which the states are equal. */
-    private @Nullable ReplayDifference<C, R> scan(long to) throws IOException {
+    private @Nullable ReplayDifference<C, R> scan(long to, int samples) throws IOException {
         long equalAt = first.index();
-        long stride = Math.max(1, (to - equalAt) / SAMPLES);
+        long stride = Math.max(1, (to - equalAt) / samples);
         for (long index = equalAt + 1; index <= to; index++) {
             Entry one = first.read();
             Entry other = second.read();
@@ -300,7 +309,7 @@ final class ReplayComparison<C, R> {
             throws IOException {
         StateDifference state = reloadAt(equalAt);
         return !state.exists()
-                ? scan(index - 1)
+                ? scan(index - 1, SAMPLES)
                 : new ReplayDifference<>(
                         Kind.STATE, Math.min(1, equalAt), equalAt, null, state.description());
     }
