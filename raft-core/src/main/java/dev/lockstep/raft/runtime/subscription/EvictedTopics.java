@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.EventBatch;
 import dev.lockstep.raft.model.PublishedEvent;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -24,6 +25,10 @@ import org.jspecify.annotations.Nullable;
  * can cause false positives but no false negatives. It never merges across the ends of the prefix
  * of a subscriber that is between two calls, so the result for that prefix stays exact however many
  * other topics there are. A parked call needs no such protection.
+ *
+ * <p>Once it has had to merge, it records a topic only by its <i>stem</i>: the characters that the
+ * merged neighbors shared. That takes one hash lookup in place of a split and a later merge. A stem
+ * that contains a tracked prefix is still recorded topic by topic.
  */
 final class EvictedTopics {
     private static final long MAX_BYTES = 1 << 20;
@@ -35,12 +40,29 @@ final class EvictedTopics {
     /** A map entry, an index and a string without its content. */
     private static final int RANGE_BYTES = 104;
 
+    /** Stems may take this fraction of the limit before they are entered in the ranges. */
+    private static final int STEMS_DIVISOR = 8;
+
+    /**
+     * The load may change, so the stems' length is found again this often. That takes under 10,000
+     * topics.
+     */
+    private static final int BATCHES_PER_STEM_LENGTH = 1 << 20;
+
     /** Each range reaches from its key to the next. */
     private final NavigableMap<String, Long> ranges = new TreeMap<>(Map.of("", 0L));
 
     /** The number of subscribers that are between two calls, by position, oldest first. */
     private final Map<Position, Integer> absent = new LinkedHashMap<>();
 
+    /** The last evicted index of each stem that has yet to be entered in the ranges. */
+    private final Map<String, Long> stems = new HashMap<>();
+
+    /** The number of tracked positions inside each stem. */
+    private final Map<String, Integer> trackedStems = new HashMap<>();
+
+    private int stemLength = Integer.MAX_VALUE;
+    private long batches;
     private final LongConsumer charge;
     private boolean closed;
     private long limitBytes = MAX_BYTES;
@@ -58,23 +80,73 @@ final class EvictedTopics {
 
     synchronized void add(EventBatch batch) {
         Long index = batch.index();
+        if (++batches % BATCHES_PER_STEM_LENGTH == 0) {
+            setStemLength(Integer.MAX_VALUE);
+        }
         for (PublishedEvent event : batch.events()) {
             String topic = event.topic();
-            String next = ranges.higherKey(topic);
-            if (next == null || !isSuccessor(next, topic)) {
-                split(topic + '\0');
+            String stem = stemOf(topic);
+            if (stem == null || trackedStems.containsKey(stem)) {
+                addExactly(topic, index);
+            } else if (stems.put(stem, index) == null
+                    && stems.size() * bytesOf(stem) > limitBytes / STEMS_DIVISOR) {
+                enterStems();
+                setStemLength(Math.max(1, stemLength - 1));
+                mergeIfNeeded();
             }
-            if (ranges.put(topic, index) == null) {
-                rangeBytes += bytesOf(topic);
-            }
-            mergeIfNeeded();
+        }
+    }
+
+    private void addExactly(String topic, Long index) {
+        String next = ranges.higherKey(topic);
+        if (next == null || !isSuccessor(next, topic)) {
+            split(topic + '\0');
+        }
+        if (ranges.put(topic, index) == null) {
+            rangeBytes += bytesOf(topic);
+        }
+        mergeIfNeeded();
+    }
+
+    /** Returns null for text that is no longer than a stem. */
+    private @Nullable String stemOf(String text) {
+        return text.length() > stemLength ? text.substring(0, stemLength) : null;
+    }
+
+    private void enterStems() {
+        stems.forEach(
+                (stem, index) -> {
+                    String end = endOf(stem);
+                    split(stem);
+                    if (end != null) {
+                        split(end);
+                    }
+                    (end == null ? ranges.tailMap(stem) : ranges.subMap(stem, end))
+                            .replaceAll((_, known) -> Math.max(known, index));
+                });
+        stems.clear();
+    }
+
+    private void setStemLength(int length) {
+        if (length != stemLength) {
+            stemLength = length;
+            trackedStems.clear();
+            absent.keySet().forEach(position -> countStem(position.prefix(), 1));
+        }
+    }
+
+    private void countStem(String prefix, int change) {
+        String stem = stemOf(prefix);
+        if (stem != null) {
+            trackedStems.merge(
+                    stem, change, (count, more) -> count + more == 0 ? null : count + more);
         }
     }
 
     /** Keeps the results for a prefix exact for a subscriber that will resume after the index. */
     synchronized void track(String prefix, long index) {
         if (!closed && absent.merge(new Position(prefix, index), 1, Integer::sum) == 1) {
-            addPrefixBytes(2 * bytesOf(prefix));
+            countPrefix(prefix, 1);
             forgetDownTo(PREFIX_SHARE * limitBytes);
         }
     }
@@ -83,7 +155,7 @@ final class EvictedTopics {
     synchronized void untrack(String prefix, long index) {
         Position position = new Position(prefix, index);
         if (absent.remove(position, 1)) {
-            addPrefixBytes(-2 * bytesOf(prefix));
+            countPrefix(prefix, -1);
         } else {
             absent.computeIfPresent(position, (same, count) -> count - 1);
         }
@@ -97,7 +169,7 @@ final class EvictedTopics {
     synchronized void forgetDownTo(long bytes) {
         while (prefixBytes > bytes) {
             Iterator<Position> oldest = absent.keySet().iterator();
-            addPrefixBytes(-2 * bytesOf(oldest.next().prefix()));
+            countPrefix(oldest.next().prefix(), -1);
             oldest.remove();
         }
     }
@@ -107,19 +179,29 @@ final class EvictedTopics {
         forgetDownTo(0);
     }
 
-    private void addPrefixBytes(long bytes) {
+    private void countPrefix(String prefix, int change) {
+        countStem(prefix, change);
+        long bytes = 2 * bytesOf(prefix) * change;
         prefixBytes += bytes;
         charge.accept(bytes);
     }
 
     /** Sets about how much heap the ranges take, apart from those of tracked prefixes. */
     synchronized void limitTo(long bytes) {
+        long before = limitBytes;
         limitBytes = Math.max(MIN_BYTES, Math.min(MAX_BYTES, bytes));
+        if (limitBytes > before) {
+            setStemLength(Integer.MAX_VALUE);
+        } else if (limitBytes < before) {
+            enterStems();
+        }
         forgetDownTo(PREFIX_SHARE * limitBytes);
         mergeIfNeeded();
     }
 
     synchronized boolean mayMatch(String prefix, long afterIndex) {
+        enterStems();
+        mergeIfNeeded();
         String end = endOf(prefix);
         for (Map.Entry<String, Long> range : ranges.tailMap(ranges.floorKey(prefix)).entrySet()) {
             if (end != null && range.getKey().compareTo(end) >= 0) {
@@ -149,14 +231,17 @@ final class EvictedTopics {
         }
         Set<String> kept = trackedBoundaries();
         kept.forEach(this::split);
+        int mergedLength = stemLength;
         for (Boundary boundary : removableBoundaries(kept)) {
             if (rangeBytes <= limitBytes / 2 + prefixBytes) {
-                return;
+                break;
             }
+            mergedLength = Math.min(mergedLength, boundary.sharedLength());
             String key = boundary.key();
             ranges.merge(ranges.lowerKey(key), ranges.remove(key), Math::max);
             rangeBytes -= bytesOf(key);
         }
+        setStemLength(Math.max(1, mergedLength));
     }
 
     private Set<String> trackedBoundaries() {

@@ -67,6 +67,24 @@ class EvictedTopicsTest {
     }
 
     @Test
+    void prefixThatIsTrackedAfterAMergeIsExactFromThenOn() {
+        evicted.limitTo(16 << 10);
+        for (int round = 0; round < 200; round++) {
+            String tracked = "m/" + random.nextInt(1000);
+            int position = topics.size();
+            evicted.track(tracked, position);
+            for (int i = 0; i < 100; i++) {
+                evict("m/" + random.nextInt(100_000));
+            }
+            int last = lastIndexOf(tracked);
+            assertThat(evicted.mayMatch(tracked, position)).isEqualTo(last > position);
+            assertThat(evicted.mayMatch(topics.getLast(), topics.size() - 1)).isTrue();
+            evicted.untrack(tracked, position);
+        }
+        assertThat(evicted.mayMatch("n/", 0)).isFalse();
+    }
+
+    @Test
     void sizeIsBoundedHoweverManyTopicsAndPrefixesThereAre() {
         evicted.limitTo(8 << 10);
         for (int i = 0; i < 5000; i++) {
