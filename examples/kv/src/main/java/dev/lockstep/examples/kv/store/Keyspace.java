@@ -97,7 +97,7 @@ final class Keyspace implements ReadView {
         for (int left = in.readInt(); left > 0; left--) {
             replace(
                     Key.of(read(in)),
-                    new StoredValue(read(in), in.readLong(), format > 1 ? in.readLong() : 0));
+                    new StoredValue(read(in), in.readLong(), format > 1 ? in.readLong() : 0, null));
         }
         revision = format > 1 ? in.readLong() : 0;
         limit = format > 1 ? new MemoryLimit(in.readLong(), in.readLong()) : MemoryLimit.NONE;
@@ -160,7 +160,7 @@ final class Keyspace implements ReadView {
         if (revision > 0) {
             revision++;
         }
-        if (!replace(key, new StoredValue(stored.value(), stored.deadlineMillis(), revision))) {
+        if (!replace(key, stored.withRevision(revision))) {
             notify("new", key);
         }
     }

@@ -1,6 +1,5 @@
 package dev.lockstep.examples.kv.store;
 
-import dev.lockstep.raft.model.Payload;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,12 +39,26 @@ public record MemoryLimit(long membersBytes, long overrideBytes) {
             return 0;
         }
         long overhead = (long) ENTRY_BYTES + (stored.isVolatile() ? DEADLINE_BYTES : 0);
-        return overhead + sizeOf(key.bytes()) + sizeOf(stored.value());
+        return overhead + sizeOfArray(key.bytes().size()) + sizeOfArray(stored.value().size());
+    }
+
+    /**
+     * Returns the length of an array in which a value can grow. The estimate ignores spare
+     * capacity, so the array takes at most an eighth more heap than the value's estimate. APPEND
+     * then copies each byte about ten times, whatever the value's size.
+     */
+    static int capacityFor(int valueBytes) {
+        long estimate = sizeOfArray(valueBytes);
+        long allowed = estimate + estimate / 8;
+        // The largest whole fraction of a region within the allowance.
+        long bytes = Math.max(estimate, G1_REGION_BYTES / Math.ceilDiv(G1_REGION_BYTES, allowed));
+        long length = bytes / Long.BYTES * Long.BYTES - ARRAY_HEADER_BYTES;
+        return (int) Math.min(length, KvStore.MAX_VALUE_BYTES);
     }
 
     /** G1 gives a humongous array whole regions, and does not split others between regions. */
-    private static long sizeOf(Payload array) {
-        long bytes = roundUp(ARRAY_HEADER_BYTES + array.size(), Long.BYTES);
+    static long sizeOfArray(int length) {
+        long bytes = roundUp(ARRAY_HEADER_BYTES + length, Long.BYTES);
         // Every write gets here, and int division is faster than long division.
         return bytes > G1_REGION_BYTES / 2
                 ? roundUp(bytes, G1_REGION_BYTES)

@@ -1,18 +1,22 @@
 package dev.lockstep.examples.kv.store;
 
 import dev.lockstep.raft.model.Payload;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A value and its expiry.
  *
  * @param deadlineMillis the log time at which the key expires, or {@link #NEVER}
  * @param revision the revision of the key's last change, which {@link Keyspace#put} assigns
+ * @param buffer the buffer that holds the value, if APPEND built it. No result depends on it
  */
-record StoredValue(Payload value, long deadlineMillis, long revision) {
+record StoredValue(
+        Payload value, long deadlineMillis, long revision, @Nullable AppendBuffer buffer) {
     static final long NEVER = Long.MAX_VALUE;
+    static final StoredValue EMPTY = new StoredValue(Payload.EMPTY, NEVER);
 
     StoredValue(Payload value, long deadlineMillis) {
-        this(value, deadlineMillis, 0);
+        this(value, deadlineMillis, 0, null);
     }
 
     /**
@@ -32,6 +36,19 @@ record StoredValue(Payload value, long deadlineMillis, long revision) {
     }
 
     StoredValue withDeadline(long millis) {
-        return new StoredValue(value, millis);
+        return new StoredValue(value, millis, 0, buffer);
+    }
+
+    StoredValue withRevision(long next) {
+        return new StoredValue(value, deadlineMillis, next, buffer);
+    }
+
+    /** Appends to the value. The result must fit {@link KvStore#MAX_VALUE_BYTES}. */
+    StoredValue withTail(Payload tail) {
+        AppendBuffer target =
+                buffer != null && buffer.canExtend(value, tail.size())
+                        ? buffer
+                        : new AppendBuffer(value, tail.size());
+        return new StoredValue(target.append(tail), deadlineMillis, 0, target);
     }
 }

@@ -4,8 +4,8 @@ import dev.lockstep.examples.kv.notification.EventClasses;
 import dev.lockstep.examples.kv.value.Condition;
 import dev.lockstep.examples.kv.value.Integers;
 import dev.lockstep.raft.model.Payload;
-import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
@@ -188,20 +188,14 @@ public non-sealed interface Write extends Operation {
 
         @Override
         public Reply runOn(Keyspace space) {
-            StoredValue old = space.find(key);
-            Payload head = old == null ? Payload.EMPTY : old.value();
-            if (head.size() > KvStore.MAX_VALUE_BYTES - tail.size()) {
+            StoredValue old = Objects.requireNonNullElse(space.find(key), StoredValue.EMPTY);
+            if (old.value().size() > KvStore.MAX_VALUE_BYTES - tail.size()) {
                 return Reply.failure(KvStore.TOO_LONG);
             }
-            ByteBuffer both = ByteBuffer.allocate(head.size() + tail.size());
-            head.writeTo(both);
-            tail.writeTo(both);
-            Payload value = Payload.wrap(both.array());
-            space.put(
-                    key,
-                    old == null ? new StoredValue(value, StoredValue.NEVER) : old.withValue(value));
+            StoredValue longer = old.withTail(tail);
+            space.put(key, longer);
             space.notify("append", key);
-            return Reply.of(value.size());
+            return Reply.of(longer.value().size());
         }
     }
 
