@@ -15,10 +15,10 @@ import java.util.function.Supplier;
  *
  * @param othersCpu the CPU time of the resting clusters so far
  */
-record Trial(Cluster cluster, Cell cell, int round, Duration length, Supplier<Duration> othersCpu) {
+record Trial(Cluster cluster, Cell cell, Ramp ramp, int round, Duration length, Supplier<Duration> othersCpu) {
     /** Measures after an unmeasured ramp. Throws only if the cluster is no longer usable. */
     Sample run() throws IOException, InterruptedException {
-        cluster.run(cell.load(), length.dividedBy(5));
+        boolean warm = ramp.run(this::rampStep);
         cluster.spreadLeaders();
         ChildJvm leader = cluster.leader();
         long bytesBefore = cluster.allocatedBytes();
@@ -43,7 +43,18 @@ record Trial(Cluster cluster, Cell cell, int round, Duration length, Supplier<Du
             return Sample.overloaded(round);
         }
         Sample sample = Sample.measured(round, values(result, cpu, others, bytes));
+        if (!warm) {
+            sample = sample.withCaveat("the compilers were still busy after the ramp");
+        }
         return result.errors() == 0 ? sample : sample.withCaveat("some operations failed");
+    }
+
+    private Ramp.Step rampStep() throws IOException, InterruptedException {
+        CpuTime before = cluster.cpuTime();
+        long operations = cluster.run(cell.load(), Ramp.STEP).operations();
+        return new Ramp.Step(
+                cluster.cpuTime().minus(before).compilingPercent(),
+                operations * cell.load().bytes());
     }
 
     private static Map<Metric, Double> values(

@@ -9,7 +9,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +39,7 @@ final class WarmCluster implements AutoCloseable {
     private final boolean takesTurns;
 
     private final List<Cell> cells;
+    private final Map<Cell, Ramp> ramps = new HashMap<>();
     private Cluster cluster = new Cluster();
     private @Nullable ChildJvm warmLeader;
     private String caveat = "";
@@ -89,7 +92,8 @@ final class WarmCluster implements AutoCloseable {
         } else {
             try {
                 wake();
-                sample = measure(new Trial(cluster, cell, round, length, othersCpu));
+                Ramp ramp = ramps.computeIfAbsent(cell, _ -> new Ramp(warmUp));
+                sample = measure(new Trial(cluster, cell, ramp, round, length, othersCpu));
             } catch (IOException e) {
                 sample = Sample.failed(round, e);
                 discard();
@@ -162,6 +166,7 @@ final class WarmCluster implements AutoCloseable {
     private void discard() throws IOException {
         cluster.close();
         cluster = new Cluster();
+        ramps.clear();
         warmLeader = null;
         caveat = "short warm-up of a replacement cluster";
     }

@@ -11,7 +11,8 @@ import java.util.stream.Stream;
 
 /**
  * Alternates between the loads that will be measured until the JIT compilers are nearly idle. Code
- * compiled for one load alone would be discarded when the next load takes another branch.
+ * compiled for one load alone would be discarded when the next load takes another branch. The
+ * average can hide a load that is still cold, so each cell also has a {@link Ramp}.
  *
  * @param fillingWrites the writes that fill a store first, whatever the limit. Finding a row costs
  *     more than finding that there is none, so systems are comparable only with equal stores
@@ -33,7 +34,7 @@ record WarmUp(List<Load> loads, Duration limit, long fillingWrites) {
         return new WarmUp(
                 Stream.concat(light, closedLoops).toList(),
                 limit,
-                hasStore ? StoreKeys.FILLING_COMMANDS : 0);
+                hasStore ? StoreKeys.COUNT : 0);
     }
 
     /** Favors light loads, which run the per-batch code most often and add little to the logs. */

@@ -1,13 +1,18 @@
 package dev.lockstep.raft.benchmarks.replication.adapter;
 
 import java.nio.ByteBuffer;
+import java.util.SplittableRandom;
 
-/** Scatters commands over the keys of a store. */
+/**
+ * Chooses each command's key. The first commands write every key once, and later ones draw their
+ * keys at random. A key depends only on the command, so all replicas and systems agree on it.
+ */
 public final class StoreKeys {
-    private static final int KEY_BITS = 20;
+    /** The number of keys, and of the commands that fill a store. */
+    public static final int COUNT = 1 << 20;
 
-    /** After this many commands, every key has been written. */
-    public static final long FILLING_COMMANDS = 1_346_269; // the next Fibonacci number
+    /** Odd, so that it visits every key, and near the golden section, so that it scatters them. */
+    private static final long FILLING_STRIDE = 648_055;
 
     private StoreKeys() {}
 
@@ -15,8 +20,11 @@ public final class StoreKeys {
         return of(command.getLong(command.position()));
     }
 
-    /** Applies Fibonacci hashing to a command's sequence number. */
+    /** Returns the key for a command's sequence number, which starts at 1. */
     static byte[] of(long sequence) {
-        return Counter.encode((sequence * 0x9E3779B97F4A7C15L) >>> (Long.SIZE - KEY_BITS));
+        return Counter.encode(
+                sequence <= COUNT
+                        ? sequence * FILLING_STRIDE % COUNT
+                        : new SplittableRandom(sequence).nextInt(COUNT));
     }
 }
