@@ -1,5 +1,6 @@
 package dev.lockstep.raft.coordination.map;
 
+import dev.lockstep.raft.coordination.tree.TreeList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -12,13 +13,19 @@ import java.util.TreeMap;
  * @param more whether this is a page that further keys follow
  */
 public record Listing(List<KeyValue> entries, long revision, boolean more) {
-    /** Copies the list. */
+    /** Copies the list, unless it is known to be immutable. */
     public Listing {
-        entries = List.copyOf(entries);
+        entries = entries instanceof TreeList<KeyValue> ? entries : List.copyOf(entries);
     }
 
-    /** Returns a new map from each key to its value, decoded as UTF-8. */
+    /**
+     * Returns a new map from each key to its value, decoded as UTF-8. Changing the map affects no
+     * listing. For a listing that an observer received, this call takes constant time.
+     */
     public SortedMap<String, String> texts() {
+        if (entries instanceof TreeList<KeyValue> shared) {
+            return shared.texts();
+        }
         SortedMap<String, String> texts = new TreeMap<>();
         entries.forEach(entry -> texts.put(entry.key(), entry.text()));
         return texts;
