@@ -61,7 +61,7 @@ public final class Payload {
     }
 
     /**
-     * Wraps a range of an array without copying. The array must not be modified afterwards.
+     * Wraps a range of an array without copying. The range must not be modified afterwards.
      *
      * @throws IndexOutOfBoundsException if the range is outside the array
      */
