@@ -30,6 +30,6 @@ public record PeerInfo(
         boolean lagUnknown) {
     public PeerInfo {
         // A leader of 0.10 does not send the field.
-        lagUnknown |= !reachable || (match == 0 && stage.equals("PROBING"));
+        lagUnknown |= !reachable || (match == 0 && "PROBING".equals(stage));
     }
 }
