@@ -82,7 +82,9 @@ final class Plan {
     @Option(names = "--kills", description = "Failovers per system and round.")
     int kills = 1;
 
-    @Option(names = "--warm-up", description = "Longest warm-up per cluster, and then per cell, in seconds.")
+    @Option(
+            names = "--warm-up",
+            description = "Longest warm-up per cluster, and then per cell, in seconds.")
     double warmUpSeconds = 100;
 
     @Option(names = "--seconds", description = "Seconds of measurement per cell.")

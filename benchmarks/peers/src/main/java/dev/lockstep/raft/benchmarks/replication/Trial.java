@@ -15,7 +15,13 @@ import java.util.function.Supplier;
  *
  * @param othersCpu the CPU time of the resting clusters so far
  */
-record Trial(Cluster cluster, Cell cell, Ramp ramp, int round, Duration length, Supplier<Duration> othersCpu) {
+record Trial(
+        Cluster cluster,
+        Cell cell,
+        Ramp ramp,
+        int round,
+        Duration length,
+        Supplier<Duration> othersCpu) {
     /** Measures after an unmeasured ramp. Throws only if the cluster is no longer usable. */
     Sample run() throws IOException, InterruptedException {
         boolean warm = ramp.run(this::rampStep);

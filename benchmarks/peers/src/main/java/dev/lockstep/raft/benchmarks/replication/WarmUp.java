@@ -32,9 +32,7 @@ record WarmUp(List<Load> loads, Duration limit, long fillingWrites) {
         Stream<Load> light = oneGroup ? Stream.of(Load.writes(16)) : Stream.empty();
         boolean hasStore = cells.stream().anyMatch(cell -> cell.store() != null);
         return new WarmUp(
-                Stream.concat(light, closedLoops).toList(),
-                limit,
-                hasStore ? StoreKeys.COUNT : 0);
+                Stream.concat(light, closedLoops).toList(), limit, hasStore ? StoreKeys.COUNT : 0);
     }
 
     /** Favors light loads, which run the per-batch code most often and add little to the logs. */
