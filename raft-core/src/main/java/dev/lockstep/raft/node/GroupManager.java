@@ -20,6 +20,13 @@ public interface GroupManager {
         return false;
     }
 
+    /**
+     * Called when a peer's {@linkplain RaftHost#attributes attributes} have changed, or the
+     * {@linkplain RaftGroup#promotionWaits promotion waits} of one of this manager's groups. It
+     * runs on a core loop, and must not block. Exceptions are caught and logged.
+     */
+    default void changed() {}
+
     /** Stops the manager's work before the host closes. Must not wait for the host. */
     default void stop() {}
 

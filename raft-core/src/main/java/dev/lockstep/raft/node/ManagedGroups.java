@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.group.OperatorHandle;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.monitor.Participation;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.EventLoop;
@@ -18,6 +19,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.slf4j.Logger;
 
 /**
  * A {@link GroupManager}'s access to its host. The autopilot, {@link HostSettings#sharedMembership}
@@ -26,12 +28,24 @@ import java.util.function.Function;
  * also runs in a simulated cluster. Thread-safe.
  */
 public final class ManagedGroups {
+    private static final Logger LOG = Loggers.of(ManagedGroups.class);
+
     private final RaftHost host;
     private final EventLoop loop;
+    private final GroupManager manager;
 
-    ManagedGroups(RaftHost host, EventLoop loop) {
+    ManagedGroups(RaftHost host, EventLoop loop, GroupManager manager) {
         this.host = host;
         this.loop = loop;
+        this.manager = manager;
+    }
+
+    void tellManager() {
+        try {
+            manager.changed();
+        } catch (RuntimeException e) {
+            LOG.warn("A group manager threw an exception from changed(), which is ignored", e);
+        }
     }
 
     /** Returns the manager's own loop, whose tasks may block. It closes before the host. */
@@ -62,7 +76,13 @@ public final class ManagedGroups {
         GroupId id = GroupId.of(group);
         return host.runtime
                 .failStop()
-                .call(() -> host.groupOf(host.ownGroups().openManaged(id, initialVoters, machine)));
+                .call(
+                        () -> {
+                            GroupHandle handle =
+                                    host.ownGroups().openManaged(id, initialVoters, machine);
+                            handle.view().watchPromotions(this::tellManager);
+                            return host.groupOf(handle);
+                        });
     }
 
     /**

@@ -281,7 +281,9 @@ public final class RaftHost extends HostOperations implements AutoCloseable {
             shutdown.add(loop::close, manager::close);
             shutdown.add(manager::stop, () -> {});
             managers.put(name, manager);
-            return new ManagedGroups(this, loop);
+            ManagedGroups managed = new ManagedGroups(this, loop, manager);
+            runtime.attributes().watch(managed::tellManager);
+            return managed;
         }
     }
 

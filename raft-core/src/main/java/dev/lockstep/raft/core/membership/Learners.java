@@ -23,10 +23,20 @@ public final class Learners {
         gates.forEach(PromotionGate::onHeartbeat);
         for (ReplicaId learner : learners) {
             Progress follower = followers.of(learner);
-            if (follower != null && gateOf(learner) == null) {
-                gates.add(newGate.apply(follower));
+            if (follower != null) {
+                track(follower, newGate);
             }
         }
+    }
+
+    /** Returns a learner's gate, which it creates if necessary. */
+    PromotionGate track(Progress learner, Function<Progress, PromotionGate> newGate) {
+        PromotionGate gate = gateOf(learner.replica);
+        if (gate == null) {
+            gate = newGate.apply(learner);
+            gates.add(gate);
+        }
+        return gate;
     }
 
     boolean isEmpty() {

@@ -2,6 +2,7 @@ package dev.lockstep.raft.core.membership;
 
 import dev.lockstep.raft.core.health.ReservedStalls;
 import dev.lockstep.raft.core.log.LogView;
+import dev.lockstep.raft.core.progress.HeartbeatRounds;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.message.Standing;
@@ -146,6 +147,20 @@ final class PromotionGate {
         if (reasonToWait() == RESTORING_OR_COMPARING && !isRestoring) {
             keepWaiting();
         }
+    }
+
+    /**
+     * Follows a response of the learner, and returns whether to send it a heartbeat now. Only a
+     * learner that is cleared and has no stall ends a round early, so that none votes sooner than
+     * it can serve.
+     */
+    boolean advanceEarly(HeartbeatRounds heartbeats) {
+        if (catchUp.isConfirmed()
+                && learner.saysCleared()
+                && !learner.isStalledFor(ReservedStalls.unknownLengthNanos(env))) {
+            catchUp.advance();
+        }
+        return catchUp.requestConfirmation(heartbeats);
     }
 
     private void keepWaiting() {

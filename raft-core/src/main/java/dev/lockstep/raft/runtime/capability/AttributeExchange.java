@@ -11,6 +11,7 @@ import dev.lockstep.raft.runtime.turn.CoreLoop;
 import dev.lockstep.raft.spi.HostIdentity;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -18,6 +19,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
@@ -67,6 +69,7 @@ public final class AttributeExchange {
     private volatile String ownTimeouts = "";
     private Set<String> peerTimeouts = Set.of();
     private volatile Consumer<PeerTimeouts> timeoutsListener = unused -> {};
+    private final List<Runnable> watchers = new CopyOnWriteArrayList<>();
 
     private static final class Peer {
         final NodeId node;
@@ -133,6 +136,11 @@ public final class AttributeExchange {
     /** Sets the listener for the connected hosts' timeouts, before the transport starts. */
     public void onPeerTimeouts(Consumer<PeerTimeouts> listener) {
         timeoutsListener = listener;
+    }
+
+    /** Adds a task that the first core loop runs when a peer has sent other attributes. */
+    public void watch(Runnable watcher) {
+        watchers.add(watcher);
     }
 
     private void reviewTimeouts() {
@@ -260,11 +268,15 @@ public final class AttributeExchange {
                             key ->
                                     HostCapabilities.isHidden(key)
                                             || CapabilityTable.isObservation(key));
+            boolean hasChanged = !visible.equals(peer.attributes);
             peer.attributes = Collections.unmodifiableMap(visible);
             if (table.merge(attributes)) {
                 observationsChanged();
             }
             observe(from, HostCapabilities.in(attributes));
+            if (hasChanged) {
+                watchers.forEach(Runnable::run);
+            }
             return true;
         }
         return false;

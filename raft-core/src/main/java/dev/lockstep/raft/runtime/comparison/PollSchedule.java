@@ -17,6 +17,9 @@ final class PollSchedule {
      */
     private static final int PENDING_TIMEOUTS = 60;
 
+    /** A comparison takes no longer because heartbeats are rare. */
+    private static final long MAX_FIRST_PAUSE_NANOS = 25_000_000;
+
     private final OptionsSource source;
     private final long seed;
     private final LongSupplier clock;
@@ -107,7 +110,7 @@ final class PollSchedule {
     }
 
     long shortestPauseNanos() {
-        return source.options().heartbeatInterval().toNanos() / 4;
+        return Math.min(source.options().heartbeatInterval().toNanos() / 4, MAX_FIRST_PAUSE_NANOS);
     }
 
     private long timeoutNanos() {

@@ -93,6 +93,7 @@ public final class GroupView {
 
     private volatile ComparisonStatus comparison = ComparisonStatus.CLEARED;
     private volatile Map<NodeId, PromotionWait> promotionWaits = Map.of();
+    private volatile Runnable promotionWatcher = () -> {};
 
     private record FailedSnapshot(long index, String message) {}
 
@@ -309,7 +310,15 @@ public final class GroupView {
     }
 
     public void promotionWaits(Map<NodeId, PromotionWait> waits) {
-        promotionWaits = waits;
+        if (!waits.equals(promotionWaits)) {
+            promotionWaits = waits;
+            promotionWatcher.run();
+        }
+    }
+
+    /** Sets the task that the core loop runs when {@link #promotionWaits()} has changed. */
+    public void watchPromotions(Runnable watcher) {
+        promotionWatcher = watcher;
     }
 
     public void comparison(ComparisonStatus status) {

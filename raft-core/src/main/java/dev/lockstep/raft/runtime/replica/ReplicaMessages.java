@@ -190,6 +190,9 @@ final class ReplicaMessages {
         }
         if (message instanceof FoundingState state) {
             admin.peerList.received(from.node(), state);
+            if (context.isManaged()) { // a manager can hear of a new replica before the leader
+                admin.coordinator.announced(from);
+            }
         }
     }
 
