@@ -7,6 +7,7 @@ import dev.lockstep.raft.spi.EventLoop;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -14,7 +15,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs a set's rounds on its loop. A round reads only local memory unless there is work, so idle
- * shards stay idle. Rounds are an election timeout apart, and a tenth of that while there is work.
+ * shards stay idle. Each event that can enable a step starts a round. Without one, rounds are an
+ * election timeout apart, and a tenth of that while there is work.
  *
  * <p>The rounds, {@code Receiver} and {@code Mover} bound the work of placing shards. {@code
  * ShardsTest} asserts the effect.
@@ -27,14 +29,18 @@ final class ControlLoop {
     private final ManagedGroups managed;
     private final Runnable round;
     private final AtomicBoolean woken = new AtomicBoolean();
+    private final AtomicLong events = new AtomicLong();
     private volatile boolean running;
     private EventLoop.@Nullable Cancellation timer;
     private boolean hasWork;
+    private boolean isTimed;
+    private long timedNanos;
 
     ControlLoop(NodeId self, ManagedGroups managed, Runnable round) {
         this.self = self;
         this.managed = managed;
         this.round = round;
+        timedNanos = managed.clock().nanoTime();
     }
 
     NodeId self() {
@@ -80,6 +86,22 @@ final class ControlLoop {
         }
     }
 
+    /** Counts an event that can enable a step, and runs a round now. Thread-safe. */
+    void changed() {
+        events.incrementAndGet();
+        wake();
+    }
+
+    /** Returns the number of calls of {@link #changed}. */
+    long events() {
+        return events.get();
+    }
+
+    /** Is true in at most ten rounds per election timeout, however many events there are. */
+    boolean isTimed() {
+        return isTimed;
+    }
+
     /** Makes the next round follow quickly. Called during a round. */
     void soon() {
         hasWork = true;
@@ -113,6 +135,8 @@ final class ControlLoop {
             timer.cancel();
         }
         hasWork = false;
+        isTimed = nowNanos() - timedNanos >= timeoutNanos() / BUSY_ROUNDS_PER_TIMEOUT;
+        timedNanos = isTimed ? nowNanos() : timedNanos;
         try {
             round.run();
         } catch (RuntimeException e) {

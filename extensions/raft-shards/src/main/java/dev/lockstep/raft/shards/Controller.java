@@ -53,6 +53,7 @@ final class Controller implements GroupManager {
     private final Receiver receiver;
     private final Directory directory;
     private final Advertiser advertiser;
+    private final HostLists hostLists;
     private final ReadinessExemptions exemptions;
     private final boolean startedWithShards;
     private final long startedNanos;
@@ -104,6 +105,7 @@ final class Controller implements GroupManager {
                 new Directory(
                         host, settings, loop, startedWithShards || logs.contains(directoryName));
         advertiser = new Advertiser(host, settings, shards, loop);
+        hostLists = new HostLists(names, directory, this::hosts, loop);
         exemptions = new ReadinessExemptions(names, directory, shards, loop);
         shards.openStored(stored, files);
         advertise(null);
@@ -132,6 +134,7 @@ final class Controller implements GroupManager {
 
     private void round() {
         HostView hosts = hosts();
+        hostLists.review(hosts);
         checkSettings(hosts);
         DirectoryState state = refusal == null && directory.isCurrent() ? directory.state() : null;
         boolean moves = state != null && !directory.isRestored(state);
@@ -198,7 +201,10 @@ final class Controller implements GroupManager {
                     && (status == null || status.leader() == null)) {
                 next = last.withoutLeader();
             }
-            if (next != null && !next.equals(last) && next.supersedes(last)) {
+            if (next != null
+                    && !next.equals(last)
+                    && next.supersedes(last)
+                    && mayTell(next, last)) {
                 news.add(next);
             }
         }
@@ -207,6 +213,15 @@ final class Controller implements GroupManager {
                     DirectoryFormat.report(news.subList(0, Math.min(news.size(), MAX_REPORTS))));
             loop.soon();
         }
+    }
+
+    /** Leaders of two histories overrule each other's reports, so each pauses between its own. */
+    private boolean mayTell(Report next, @Nullable Report last) {
+        if (last == null || last.history().equals(next.history())) {
+            return true;
+        }
+        loop.soon();
+        return loop.isTimed();
     }
 
     private @Nullable Report advance(
@@ -298,7 +313,7 @@ final class Controller implements GroupManager {
     }
 
     HostLists hostLists() {
-        return new HostLists(names, directory, this::hosts, loop.managed().loop()::execute);
+        return hostLists;
     }
 
     ShardStatus status() {
@@ -392,10 +407,18 @@ final class Controller implements GroupManager {
     }
 
     @Override
+    public void changed() {
+        if (api != null) {
+            loop.changed();
+        }
+    }
+
+    @Override
     public void stop() {
         stopped = true;
         if (api != null) {
             loop.stop();
+            hostLists.stop();
         }
         NotDone closed = new NotDone(NotDone.Reason.CLOSED, "this host is closed");
         ready.completeExceptionally(closed);

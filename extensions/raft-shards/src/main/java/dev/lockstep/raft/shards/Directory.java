@@ -58,7 +58,7 @@ final class Directory {
     }
 
     private Replica open(List<NodeId> initialVoters) {
-        DirectoryMachine machine = new DirectoryMachine(settings.names().count(), loop::wake);
+        DirectoryMachine machine = new DirectoryMachine(settings.names().count(), loop::changed);
         RaftGroup group = loop.managed().open(settings.names().directory(), initialVoters, machine);
         return new Replica(group, machine, new Mover(group, loop));
     }
@@ -100,10 +100,16 @@ final class Directory {
     void submit(Payload command) {
         if (!proposing) {
             proposing = true;
+            DirectoryState before = state();
             loop.then(
                     propose(command),
                     () -> proposing = false,
-                    result -> {},
+                    result -> {
+                        // Until this replica has applied it, a round would repeat the command.
+                        if (!Objects.equals(state(), before)) {
+                            loop.wake();
+                        }
+                    },
                     cause -> LOG.debug("{} will be told again", group().id(), cause));
         }
     }

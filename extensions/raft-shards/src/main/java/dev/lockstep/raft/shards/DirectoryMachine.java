@@ -3,6 +3,7 @@ package dev.lockstep.raft.shards;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.ByteArrayInputStream;
@@ -75,6 +76,13 @@ final class DirectoryMachine implements StateMachine {
         }
         onChange.run();
         return APPLIED;
+    }
+
+    /** A leader announces the commit of a command with an event at once, not with a heartbeat. */
+    @Override
+    public Payload apply(Command command, EventSink events) {
+        events.publish("changed", Payload.EMPTY);
+        return apply(command);
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.shards;
 
+import dev.lockstep.raft.concurrent.ManagedFuture;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
@@ -7,26 +8,35 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /** Checks, plans and sets host lists. Thread-safe. */
 final class HostLists {
+    /** A new host can be ready a moment before it has connected to this one. */
+    private static final long CONNECT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private final ShardNames names;
     private final Directory directory;
     private final Supplier<HostView> hosts;
-    private final Executor planner;
+    private final ControlLoop loop;
+    private final Queue<Waiter> waiters = new ConcurrentLinkedQueue<>();
+    private volatile boolean stopped;
+
+    private record Waiter(List<NodeId> nodes, long untilNanos, CompletableFuture<Void> known) {}
 
     private record Planned(Layout layout, ShardPlan plan) {}
 
-    HostLists(ShardNames names, Directory directory, Supplier<HostView> hosts, Executor planner) {
+    HostLists(ShardNames names, Directory directory, Supplier<HostView> hosts, ControlLoop loop) {
         this.names = names;
         this.directory = directory;
         this.hosts = hosts;
-        this.planner = planner;
+        this.loop = loop;
     }
 
     CompletableFuture<ShardPlan> plan(List<NodeId> nodes) {
@@ -58,7 +68,44 @@ final class HostLists {
                 .group()
                 .read(Payload.EMPTY)
                 .exceptionallyCompose(error -> CompletableFuture.failedFuture(explain(error)))
-                .thenApplyAsync(count -> compute(nodes), planner);
+                .thenCompose(count -> awaitKnown(nodes))
+                .thenApplyAsync(none -> compute(nodes), loop.managed().loop()::execute);
+    }
+
+    /** Completes once every node is listed or runs the set, or else after a short wait. */
+    private CompletableFuture<Void> awaitKnown(List<NodeId> nodes) {
+        Waiter waiter = new Waiter(nodes, loop.nowNanos() + CONNECT_NANOS, new ManagedFuture<>());
+        waiters.add(waiter);
+        if (stopped) {
+            stop();
+        }
+        loop.wake();
+        return waiter.known();
+    }
+
+    /** Ends the waits that are over. Called in each round. */
+    void review(HostView view) {
+        DirectoryState state = directory.state();
+        for (Waiter waiter : waiters) {
+            if (state == null
+                    || loop.nowNanos() - waiter.untilNanos() >= 0
+                    || waiter.nodes().stream().allMatch(node -> isKnown(node, state, view))) {
+                waiter.known().complete(null);
+            } else {
+                loop.soon();
+            }
+        }
+        waiters.removeIf(waiter -> waiter.known().isDone());
+    }
+
+    private static boolean isKnown(NodeId node, DirectoryState state, HostView view) {
+        return view.advertised(node) != null || state.layout().host(node) != null;
+    }
+
+    void stop() {
+        stopped = true;
+        NotDone closed = new NotDone(NotDone.Reason.CLOSED, "this host is closed");
+        waiters.forEach(waiter -> waiter.known().completeExceptionally(closed));
     }
 
     private Throwable explain(Throwable error) {

@@ -52,6 +52,10 @@ final class LocalShard {
         this.machine = machine;
         mover = new Mover(group, loop);
         stopped = group.stopped();
+        if (origin == Origin.RECEIVER) {
+            // A read makes the leader send heartbeats, and the reply says that this one is ready.
+            var unused = group.awaitReady().thenCompose(_ -> group.awaitReady());
+        }
     }
 
     String name() {

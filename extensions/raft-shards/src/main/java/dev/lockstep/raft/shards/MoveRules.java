@@ -114,7 +114,7 @@ final class MoveRules {
             }
         }
         for (NodeId node : Nodes.without(learners, Nodes.of(members.joining()))) {
-            if (goal.voters().contains(node) && isHealthy(node) && comparison(node) == null) {
+            if (goal.voters().contains(node) && isHealthy(node) && !promotions.containsKey(node)) {
                 MembershipChange.Builder promotion =
                         MembershipChange.builder().promote(node.value());
                 // A change must keep one voter, so a sole voter leaves in a step of its own.
@@ -273,8 +273,15 @@ final class MoveRules {
                         .filter(node -> members.on(node) != null)
                         .filter(node -> hosts.isAdmitted(node, goal.layout()))
                         .toList();
-        return (present.size() == goal.voters().size() || !voters.containsAll(present))
-                && present.stream().anyMatch(this::isSilent);
+        boolean matters = present.size() == goal.voters().size() || !voters.containsAll(present);
+        return matters && present.stream().anyMatch(node -> isSilent(node) || isMeasured(node));
+    }
+
+    /**
+     * Returns whether a learner lacks only catch-up rounds, which a quiescent leader never runs.
+     */
+    private boolean isMeasured(NodeId node) {
+        return promotions.get(node) == PromotionWait.CATCHING_UP && keepsUp(node);
     }
 
     private boolean isHealthy(NodeId node) {

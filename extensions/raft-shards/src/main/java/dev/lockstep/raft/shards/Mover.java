@@ -1,6 +1,7 @@
 package dev.lockstep.raft.shards;
 
 import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.PeerProgress;
@@ -9,6 +10,7 @@ import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.GroupReport;
 import dev.lockstep.raft.node.GroupStatus;
 import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.spi.RaftListener;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -39,12 +41,37 @@ final class Mover {
     private long retryNanos;
     private long offeredNanos;
     private long backoffNanos;
+    private boolean hasProbed;
+    private long seenEvents;
+
+    /** The latest term in which this replica has led and committed an entry. */
+    private volatile long establishedTerm;
+
+    /** Runs on a core loop. */
+    private final class Events implements RaftListener {
+        @Override
+        public void roleChanged(GroupId id, Role role, long term, @Nullable NodeId leader) {
+            loop.changed();
+        }
+
+        @Override
+        public void leadershipTaken(GroupId id, long term) {
+            establishedTerm = term;
+            loop.changed();
+        }
+
+        @Override
+        public void configurationChanged(GroupId id, Configuration configuration) {
+            loop.changed();
+        }
+    }
 
     Mover(RaftGroup group, ControlLoop loop) {
         this.group = group;
         this.loop = loop;
         retryNanos = loop.nowNanos();
         offeredNanos = retryNanos;
+        group.addListener(new Events());
     }
 
     /** Returns the configuration if this replica leads and no change is in progress. */
@@ -75,6 +102,7 @@ final class Mover {
             subject = now;
             outcome = confirmed ? new MoveRules.Done() : null;
             transferFailed = false;
+            hasProbed = false;
             refusals = 0;
             retryNanos = loop.nowNanos();
         }
@@ -85,6 +113,7 @@ final class Mover {
         if (outcome instanceof MoveRules.Done) {
             offerLeadership(goal, hosts);
         } else if (!busy && loop.nowNanos() - retryNanos >= 0) {
+            seenEvents = loop.events();
             run(
                     group.report(),
                     report -> {
@@ -101,7 +130,10 @@ final class Mover {
                                                     hosts,
                                                     loop.timeoutNanos())
                                             .next(!transferFailed);
-                            take(cannotSend(step, report, goal, hosts) ? unsent() : step);
+                            // An earlier change would be refused, and retried a heartbeat later.
+                            if (establishedTerm == term || !(step instanceof MoveRules.Change)) {
+                                take(cannotSend(step, report, goal, hosts) ? unsent() : step);
+                            }
                         }
                     },
                     cause -> {});
@@ -152,10 +184,18 @@ final class Mover {
         } else {
             outcome = step;
             if (step instanceof MoveRules.Wait wait && wait.probes()) {
-                run(group.awaitReady(), applied -> {}, cause -> {});
+                run(group.awaitReady(), applied -> probed(), cause -> {});
             } else if (step instanceof MoveRules.Done) {
                 loop.wake();
             }
+        }
+    }
+
+    /** Only the first probe starts a round, because a member can stay silent. */
+    private void probed() {
+        if (!hasProbed) {
+            hasProbed = true;
+            loop.wake();
         }
     }
 
@@ -224,6 +264,15 @@ final class Mover {
 
     private <T> void run(CompletableFuture<T> call, Consumer<T> done, Consumer<Throwable> failed) {
         busy = true;
-        loop.then(call, () -> busy = false, done, failed);
+        loop.then(call, this::ended, done, failed);
+    }
+
+    /** Makes up for the rounds that events have started while a call was running. */
+    private void ended() {
+        busy = false;
+        if (loop.events() != seenEvents) {
+            seenEvents = loop.events();
+            loop.wake();
+        }
     }
 }

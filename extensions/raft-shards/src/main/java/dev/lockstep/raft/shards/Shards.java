@@ -111,7 +111,8 @@ public final class Shards extends ShardClient {
      * set at any time, such as the former one. The same list keeps the plan, but accepts hosts that
      * have lost their disks, and resumes moves after a restore.
      *
-     * @param hosts the names of the nodes. One that is not yet listed must be running this set
+     * @param hosts the names of the nodes. One that is not yet listed must be running this set. The
+     *     call waits a second for it to connect
      * @return a future that completes with the plan once it is stored. It fails with {@link
      *     NotDone} if the directory has no quorum, and with the reason {@code REFUSED} if a host is
      *     unknown or there are fewer hosts than replicas. After {@link OutcomeUnknown}, call again

@@ -56,6 +56,8 @@ class MovableSessionTest {
             builder.start(cluster.host(node));
             cluster.waitUntil("the leader is back", () -> leader(cluster).equals(node));
             write(idle);
+            // A host that fails again soon after a transfer waits a minute for the next one.
+            cluster.pass(Duration.ofSeconds(70));
         }
     }
 

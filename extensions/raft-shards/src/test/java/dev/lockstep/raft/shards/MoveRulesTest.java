@@ -55,6 +55,7 @@ class MoveRulesTest {
                     1 2 3           | 4             | 1 2 4  | PROMOTE n4, REMOVE n3
                     1 2 3           | 6             | 1 2 6  | DISK_LOST
                     1 2 3           | 4:lagging     | 1 2 4  | COPYING
+                    1 2 3           | 4:CATCHING_UP | 1 2 4  | COPYING, probe
                     1 2 3           | 4:COMPARING   | 1 2 4  | COPYING
                     1 2 3           | 4:DIFFERS     | 2 3 4  | REFUSED
                     1 2 3           | 4:DIFFERS     | 1 2 3  | REMOVE n4

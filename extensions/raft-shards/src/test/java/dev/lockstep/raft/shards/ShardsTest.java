@@ -28,6 +28,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks, among other things, that shards keep their data when they move. */
 class ShardsTest {
@@ -165,6 +167,55 @@ class ShardsTest {
             assertThat(read).isCompleted();
             assertThat(Tally.parse(read.join())).contains(value);
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "true, false", "true, true"})
+    void movesWaitForNoHeartbeat(boolean fromSnapshots, boolean compared) {
+        SimulatedHosts hosts = new SimulatedHosts(1, 12);
+        Duration heartbeat = Duration.ofSeconds(10);
+        hosts.options = hosts.options.with().electionTimeout(heartbeat.multipliedBy(10)).build();
+        hosts.set =
+                node ->
+                        Shards.builder("s", 12)
+                                .machine(g -> compared ? Tally.hashed() : new Tally());
+        hosts.found(3).add(4, 6);
+        for (int shard = 0; shard < hosts.count; shard++) {
+            hosts.join(hosts.shards("n1").shard(shard).propose(Payload.of(7)));
+            for (String node : fromSnapshots ? nodes(1, 3) : List.<String>of()) {
+                hosts.join(hosts.host(node).group(hosts.groupName(shard)).snapshot());
+            }
+        }
+        hosts.pass(10 * heartbeat.toMillis());
+        long startNanos = hosts.time.now();
+
+        hosts.move("n1", nodes(1, 6));
+
+        assertThat(hosts.invariants.copies).isGreaterThanOrEqualTo(18);
+        assertThat(Duration.ofNanos(hosts.time.now() - startNanos))
+                .isLessThan(heartbeat.dividedBy(10));
+    }
+
+    @Test
+    void listWaitsForAHostThatIsAboutToConnect() {
+        SimulatedHosts hosts = new SimulatedHosts(1, 4).found(3);
+        CompletableFuture<ShardPlan> plan = hosts.shards("n1").setHosts(nodes(1, 4));
+        hosts.pass(200);
+
+        hosts.start("n4", nodes(1, 4));
+
+        assertThat(hosts.join(plan).copies()).isEqualTo(3);
+    }
+
+    @Test
+    void listThatWaitsFailsWhenItsHostCloses() {
+        SimulatedHosts hosts = new SimulatedHosts(1, 1).found(3);
+        CompletableFuture<ShardPlan> plan = hosts.shards("n1").setHosts(nodes(1, 4));
+        hosts.pass(200);
+
+        hosts.host("n1").managers(Controller.class).forEach(Controller::stop);
+
+        assertThatThrownBy(() -> hosts.join(plan)).hasMessageContaining("closed");
     }
 
     @Test

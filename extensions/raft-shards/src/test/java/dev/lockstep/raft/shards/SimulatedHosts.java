@@ -84,6 +84,9 @@ final class SimulatedHosts {
     SimulatedHosts found(int hosts) {
         nodes(1, hosts).forEach(node -> start(node, nodes(1, hosts)));
         settle("n1");
+        await(
+                "no shard is being handed to its preferred leader",
+                () -> IntStream.range(0, count).allMatch(shard -> leader(shard) != null));
         return this;
     }
 

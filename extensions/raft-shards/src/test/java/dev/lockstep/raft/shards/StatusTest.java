@@ -237,7 +237,10 @@ class StatusTest {
     @Test
     void directoryPassesFourVotersWithoutAWarning() {
         SimulatedHosts hosts = new SimulatedHosts(5, 1).found(3).add(4, 5);
-        hosts.join(hosts.shards("n1").setHosts(nodes(1, 5)));
+        var unused = hosts.shards("n1").setHosts(nodes(1, 5));
+        hosts.time.runUntil(
+                () -> hosts.leader(-1).members().membership().voters().size() == 4,
+                Long.MAX_VALUE / 2);
         hosts.crash("n5");
         hosts.pass(10_000);
         assertThat(hosts.shards("n1").status().directory().voters()).hasSize(4);

@@ -7,6 +7,7 @@ import dev.lockstep.raft.spi.StateMachine;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -15,6 +16,7 @@ import java.util.stream.Stream;
 final class Tally implements StateMachine, AutoCloseable {
     private final TreeSet<Long> values = new TreeSet<>();
     private final boolean broken;
+    private boolean hashes;
     volatile boolean closed;
 
     Tally() {
@@ -23,6 +25,18 @@ final class Tally implements StateMachine, AutoCloseable {
 
     Tally(boolean broken) {
         this.broken = broken;
+    }
+
+    /** Returns a tally whose new replicas are compared. */
+    static Tally hashed() {
+        Tally tally = new Tally();
+        tally.hashes = true;
+        return tally;
+    }
+
+    @Override
+    public OptionalLong stateHash() {
+        return hashes ? OptionalLong.of(values.hashCode()) : OptionalLong.empty();
     }
 
     @Override
