@@ -237,10 +237,11 @@ class StatusTest {
     @Test
     void directoryPassesFourVotersWithoutAWarning() {
         SimulatedHosts hosts = new SimulatedHosts(5, 1).found(3).add(4, 5);
-        var unused = hosts.shards("n1").setHosts(nodes(1, 5));
-        hosts.time.runUntil(
-                () -> hosts.leader(-1).members().membership().voters().size() == 4,
-                Long.MAX_VALUE / 2);
+        // A write stalls on n5, so that it gets no vote before it crashes.
+        hosts.disk("n5").faults().hang(Duration.ofSeconds(20).toNanos());
+        hosts.join(hosts.shards("n1").setHosts(nodes(1, 3)));
+        hosts.pass(2000);
+        hosts.join(hosts.shards("n1").setHosts(nodes(1, 5)));
         hosts.crash("n5");
         hosts.pass(10_000);
         assertThat(hosts.shards("n1").status().directory().voters()).hasSize(4);
