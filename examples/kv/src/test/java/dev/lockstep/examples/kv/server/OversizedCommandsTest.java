@@ -67,7 +67,9 @@ class OversizedCommandsTest {
 
     @Test
     void requestThatCannotFitIsRefusedForGood() throws IOException {
-        assertIsPermanent(client.call(mget(150_000)));
+        // A request is charged after each round of reads, which takes at most 1 MiB. This one
+        // exceeds the limit even without its last round.
+        assertIsPermanent(client.call(mget(220_000)));
         assertThat(client.call(mget(2))).isInstanceOf(Reply.Array.class);
     }
 
