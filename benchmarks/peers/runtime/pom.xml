@@ -55,7 +55,7 @@
                 <dependency>
                     <groupId>org.apache.ratis</groupId>
                     <artifactId>ratis-metrics-default</artifactId>
-                    <version>${peer.version}</version>
+                    <version>3.3.0</version>
                 </dependency>
                 <dependency>
                     <groupId>org.slf4j</groupId>
