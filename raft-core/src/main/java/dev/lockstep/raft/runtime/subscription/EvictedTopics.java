@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
  * of a subscriber that is between two calls, so the result for that prefix stays exact however many
  * other topics there are. A parked call needs no such protection.
  *
- * <p>Once it has had to merge, it records a topic only by its <i>stem</i>: the characters that the
- * merged neighbors shared. That takes one hash lookup in place of a split and a later merge. A stem
- * that contains a tracked prefix is still recorded topic by topic.
+ * <p>Once it has had to merge, it records only the first and last topic of each <i>stem</i>: the
+ * characters that the merged neighbors shared. That takes one hash lookup in place of a split and a
+ * later merge. A stem that contains a tracked prefix is still recorded topic by topic.
  */
 final class EvictedTopics {
     private static final long MAX_BYTES = 1 << 20;
@@ -41,7 +41,7 @@ final class EvictedTopics {
     private static final int RANGE_BYTES = 104;
 
     /** Stems may take this fraction of the limit before they are entered in the ranges. */
-    private static final int STEMS_DIVISOR = 8;
+    private static final int STEMS_DIVISOR = 4;
 
     /**
      * The load may change, so the stems' length is found again this often. That takes under 10,000
@@ -55,8 +55,8 @@ final class EvictedTopics {
     /** The number of subscribers that are between two calls, by position, oldest first. */
     private final Map<Position, Integer> absent = new LinkedHashMap<>();
 
-    /** The last evicted index of each stem that has yet to be entered in the ranges. */
-    private final Map<String, Long> stems = new HashMap<>();
+    /** The evicted topics that have yet to be entered in the ranges, by stem. */
+    private final Map<String, Span> stems = new HashMap<>();
 
     /** The number of tracked positions inside each stem. */
     private final Map<String, Integer> trackedStems = new HashMap<>();
@@ -68,10 +68,36 @@ final class EvictedTopics {
     private long limitBytes = MAX_BYTES;
     private long rangeBytes;
     private long prefixBytes;
+    private long stemBytes;
 
     private record Boundary(String key, int sharedLength) {}
 
     private record Position(String prefix, long index) {}
+
+    /** The first and last of some topics in sorted order, and their last evicted index. */
+    private static final class Span {
+        String first;
+        String last;
+        long index;
+
+        Span(String topic) {
+            first = topic;
+            last = topic;
+        }
+
+        void add(String topic, long evictedIndex) {
+            if (topic.compareTo(last) > 0) {
+                last = topic;
+            } else if (topic.compareTo(first) < 0) {
+                first = topic;
+            }
+            index = evictedIndex;
+        }
+
+        long sizeBytes() {
+            return bytesOf(first) + 2L * last.length();
+        }
+    }
 
     /** Creates a summary that reports each change in the size of its tracked prefixes. */
     EvictedTopics(LongConsumer charge) {
@@ -88,12 +114,26 @@ final class EvictedTopics {
             String stem = stemOf(topic);
             if (stem == null || trackedStems.containsKey(stem)) {
                 addExactly(topic, index);
-            } else if (stems.put(stem, index) == null
-                    && stems.size() * bytesOf(stem) > limitBytes / STEMS_DIVISOR) {
-                enterStems();
-                setStemLength(Math.max(1, stemLength - 1));
-                mergeIfNeeded();
+            } else {
+                addToStem(stem, topic, batch.index());
             }
+        }
+    }
+
+    private void addToStem(String stem, String topic, long index) {
+        Span span = stems.get(stem);
+        if (span == null) {
+            span = new Span(topic);
+            stems.put(stem, span);
+        } else {
+            stemBytes -= span.sizeBytes();
+        }
+        span.add(topic, index);
+        stemBytes += span.sizeBytes();
+        if (stemBytes > limitBytes / STEMS_DIVISOR) {
+            enterStems();
+            setStemLength(Math.max(1, stemLength - 1));
+            mergeIfNeeded();
         }
     }
 
@@ -114,16 +154,13 @@ final class EvictedTopics {
     }
 
     private void enterStems() {
-        stems.forEach(
-                (stem, index) -> {
-                    String end = endOf(stem);
-                    split(stem);
-                    if (end != null) {
-                        split(end);
-                    }
-                    (end == null ? ranges.tailMap(stem) : ranges.subMap(stem, end))
-                            .replaceAll((_, known) -> Math.max(known, index));
-                });
+        for (Span span : stems.values()) {
+            String end = span.last + '\0';
+            split(span.first);
+            split(end);
+            ranges.subMap(span.first, end).replaceAll((_, known) -> Math.max(known, span.index));
+        }
+        stemBytes = 0;
         stems.clear();
     }
 

@@ -67,6 +67,32 @@ class EvictedTopicsTest {
     }
 
     @Test
+    void shortBusyTopicsDoNotWidenTheRecordOfOthers() {
+        for (int i = 1; i <= 20_000; i++) {
+            evict(i % 1000 == 0 ? "m/6/config/" + "bcd".charAt(i % 3) : "s/" + random.nextLong());
+        }
+        for (String quiet : List.of("m/6/routes", "m/6/config/a", "m/6/config/e")) {
+            assertThat(evicted.mayMatch(quiet, 0)).as(quiet).isFalse();
+        }
+        for (String key : List.of("m/6/config/b", "m/6/config/c", "m/6/config/d")) {
+            assertThat(evicted.mayMatch(key, lastIndexOf(key) - 1)).as(key).isTrue();
+        }
+    }
+
+    @Test
+    void mergingHidesNoEventOfALongBurst() {
+        evicted.limitTo(16 << 10);
+        for (int i = 0; i < 5000; i++) {
+            evict(randomText(8));
+            if (i % 200 == 199) {
+                for (int index = 0; index <= i; index++) {
+                    assertThat(evicted.mayMatch(topics.get(index), index)).isTrue();
+                }
+            }
+        }
+    }
+
+    @Test
     void prefixThatIsTrackedAfterAMergeIsExactFromThenOn() {
         evicted.limitTo(16 << 10);
         for (int round = 0; round < 200; round++) {
