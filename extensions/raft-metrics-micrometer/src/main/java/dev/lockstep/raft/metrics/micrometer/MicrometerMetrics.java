@@ -189,7 +189,7 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
                 target -> {
                     target.applyWait.record(waitNanos, TimeUnit.NANOSECONDS);
                     target.apply.record(nanos, TimeUnit.NANOSECONDS);
-                    target.applied.record(entries);
+                    target.batchApplied(entries);
                 });
     }
 
@@ -198,7 +198,10 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
         of(
                 group,
                 target -> {
-                    target.completion.record(nanos, TimeUnit.NANOSECONDS);
+                    if (target.samplesCompletion()) {
+                        target.completion.record(nanos, TimeUnit.NANOSECONDS);
+                    }
+                    // Not sampled: its count is the throughput, and a timer takes no weights.
                     target.proposal.record(totalNanos, TimeUnit.NANOSECONDS);
                 });
     }
