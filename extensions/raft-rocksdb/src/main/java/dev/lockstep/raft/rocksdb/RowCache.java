@@ -1,15 +1,19 @@
 package dev.lockstep.raft.rocksdb;
 
+import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.LongBuffer;
 import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bounded hash table of rows on the heap, which any number of databases share. Thread-safe.
+ * A bounded hash table of rows, which any number of databases share. Thread-safe.
  *
  * <p>A lookup in RocksDB takes dozens of cache misses even if all blocks are in memory, and this
- * one takes about three. The rows are kept in a few large arrays, because a map with an object for
+ * one takes about three. The rows are kept in a few large buffers, because a map with an object for
  * each would double their size and keep the garbage collector copying them.
  */
 final class RowCache {
@@ -18,9 +22,18 @@ final class RowCache {
     private final Segment[] segments;
     private final AtomicLong owners = new AtomicLong();
 
-    RowCache(long bytes) {
+    private RowCache(long bytes, IntFunction<ByteBuffer> allocator) {
         segments = new Segment[Math.toIntExact(bytes / Segment.BYTES)];
-        Arrays.setAll(segments, unused -> new Segment());
+        Arrays.setAll(segments, unused -> new Segment(allocator.apply(Segment.BYTES)));
+    }
+
+    static RowCache onHeap(long bytes) {
+        return new RowCache(bytes, ByteBuffer::allocate);
+    }
+
+    /** Creates a cache in native memory, which must not be used once the arena is closed. */
+    static RowCache in(Arena arena, long bytes) {
+        return new RowCache(bytes, size -> arena.allocate(size, Long.BYTES).asByteBuffer());
     }
 
     /** Returns an owner that has no rows yet. The rows of an abandoned one are evicted in time. */
@@ -77,35 +90,40 @@ final class RowCache {
         private static final int VALUE_LENGTH = KEY_LENGTH + Character.BYTES;
         private static final int KEY = VALUE_LENGTH + Character.BYTES;
 
-        private final long[] index = new long[SLOTS];
-        private final ByteBuffer ring = ByteBuffer.allocate(RING_BYTES);
+        private final LongBuffer index;
+        private final ByteBuffer ring;
 
         /** The position of the next record. Starts so that an empty slot counts as overwritten. */
         private long end = 2L * RING_BYTES;
+
+        Segment(ByteBuffer zeros) {
+            ring = zeros.slice(0, RING_BYTES);
+            index = zeros.position(RING_BYTES).order(ByteOrder.nativeOrder()).asLongBuffer();
+        }
 
         synchronized byte @Nullable [] get(long hash, long owner, byte[] key) {
             int slot = find(hash, owner, key);
             if (slot < 0) {
                 return null;
             }
-            int record = offset(index[slot]);
-            int value = record + KEY + key.length;
-            return Arrays.copyOfRange(
-                    ring.array(), value, value + ring.getChar(record + VALUE_LENGTH));
+            int record = offset(index.get(slot));
+            byte[] value = new byte[ring.getChar(record + VALUE_LENGTH)];
+            ring.get(record + KEY + key.length, value);
+            return value;
         }
 
         synchronized void put(long hash, long owner, byte[] key, byte @Nullable [] value) {
             int slot = find(hash, owner, key);
             if (slot >= 0) {
-                int record = offset(index[slot]);
+                int record = offset(index.get(slot));
                 if (value != null && value.length <= ring.getChar(record + VALUE_LENGTH)) {
                     writeValue(record, key, value);
                     return;
                 }
-                index[slot] = 0;
+                index.put(slot, 0);
             }
             if (value != null && (long) KEY + key.length + value.length <= MAX_RECORD_BYTES) {
-                index[oldestSlot(hash)] = append(owner, key, value) << Byte.SIZE | (hash & 0xff);
+                index.put(oldestSlot(hash), append(owner, key, value) << Byte.SIZE | (hash & 0xff));
             }
         }
 
@@ -129,7 +147,7 @@ final class RowCache {
         private int find(long hash, long owner, byte[] key) {
             int bucket = bucket(hash);
             for (int slot = bucket; slot < bucket + BUCKET_SLOTS; slot++) {
-                long entry = index[slot];
+                long entry = index.get(slot);
                 if ((byte) entry == (byte) hash
                         && entry >>> Byte.SIZE >= end - RING_BYTES
                         && holds(offset(entry), owner, key)) {
@@ -140,17 +158,16 @@ final class RowCache {
         }
 
         private boolean holds(int record, long owner, byte[] key) {
-            int start = record + KEY;
-            int keyEnd = start + ring.getChar(record + KEY_LENGTH);
             return ring.getLong(record) == owner
-                    && Arrays.equals(ring.array(), start, keyEnd, key, 0, key.length);
+                    && ring.slice(record + KEY, ring.getChar(record + KEY_LENGTH))
+                            .equals(ByteBuffer.wrap(key));
         }
 
         private int oldestSlot(long hash) {
             int bucket = bucket(hash);
             int oldest = bucket;
             for (int slot = bucket + 1; slot < bucket + BUCKET_SLOTS; slot++) {
-                oldest = index[slot] < index[oldest] ? slot : oldest;
+                oldest = index.get(slot) < index.get(oldest) ? slot : oldest;
             }
             return oldest;
         }

@@ -3,9 +3,11 @@ package dev.lockstep.raft.rocksdb;
 import static dev.lockstep.raft.rocksdb.ScriptedMachine.TEXT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import dev.lockstep.raft.model.Payload;
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -17,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RowCacheTest {
-    private final RowCache cache = new RowCache(2 * RowCache.MIN_BYTES);
+    private final RowCache cache = RowCache.in(Arena.ofAuto(), 2 * RowCache.MIN_BYTES);
     private final RocksMemory memory = RocksMemory.shared().withRowCache(RowCache.MIN_BYTES);
 
     @TempDir Path root;
@@ -158,6 +160,22 @@ class RowCacheTest {
 
             one.clear();
             one.run(tx -> assertThat(tx.get(TEXT, "early")).isNull());
+        }
+    }
+
+    @Test
+    void defaultCacheIsPartOfTheBudgetAndIsFreedWithTheLastStore() throws IOException {
+        RocksMemory budget = RocksMemory.ofBytes(64 << 20);
+        for (int run = 0; run < 2; run++) {
+            RowCache rows;
+            try (var machine = new ScriptedMachine(root, budget)) {
+                machine.open();
+                machine.store("row", run);
+                rows = budget.rowCache();
+                assertThat(rows.get(1, TEXT.encodeKey("row"))).isEqualTo(TEXT.encodeValue("row"));
+                assertThat(budget.usedBytes()).isBetween(8L << 20, 10L << 20);
+            }
+            assertThatIllegalStateException().isThrownBy(() -> rows.get(1, key(0)));
         }
     }
 
