@@ -13,6 +13,7 @@ import org.hibernate.property.access.internal.PropertyAccessStrategyBackRefImpl;
 import org.hibernate.type.BasicType;
 import org.hibernate.type.CollectionType;
 import org.hibernate.type.CompositeType;
+import org.hibernate.type.EntityType;
 import org.hibernate.type.Type;
 import org.jspecify.annotations.Nullable;
 
@@ -150,10 +151,34 @@ final class RowMerge {
         return own;
     }
 
+    /**
+     * Returns a hash that agrees with {@link #isEqual}. It leaves out mutable values, which may be
+     * equal only as they are stored.
+     */
     int hash(Type type, @Nullable Object value) {
-        return value == null || !type.isEntityType()
-                ? 0
-                : type.getHashCode(value, session.getFactory());
+        if (value == null) {
+            return 0;
+        } else if (type instanceof EntityType association) {
+            // Hibernate's own hash of an entity fails if its ID has not been generated yet.
+            Object id = session.getFactory().getPersistenceUnitUtil().getIdentifier(value);
+            Type idType =
+                    association
+                            .getAssociatedEntityPersister(session.getFactory())
+                            .getIdentifierType();
+            return id == null ? 0 : idType.getHashCode(id, session.getFactory());
+        } else if (isEmbedded(type)) {
+            CompositeType embedded = (CompositeType) type;
+            Type[] types = embedded.getSubtypes();
+            Object[] parts = embedded.getPropertyValues(value);
+            int hash = 0;
+            for (int i = 0; i < types.length; i++) {
+                hash = 31 * hash + hash(types[i], parts[i]);
+            }
+            return hash;
+        }
+        return type instanceof BasicType<?> && !type.isMutable()
+                ? type.getHashCode(value, session.getFactory())
+                : 0;
     }
 
     /**

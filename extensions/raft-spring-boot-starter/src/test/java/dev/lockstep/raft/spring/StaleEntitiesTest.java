@@ -14,6 +14,7 @@ import jakarta.persistence.Embedded;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
+import jakarta.persistence.GeneratedValue;
 import jakarta.persistence.Id;
 import jakarta.persistence.IdClass;
 import jakarta.persistence.JoinColumn;
@@ -34,9 +35,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.hibernate.Session;
+import org.hibernate.annotations.Immutable;
 import org.hibernate.annotations.SQLRestriction;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -184,6 +187,65 @@ class StaleEntitiesTest {
         @ElementCollection Map<String, Integer> bins = new HashMap<>(Map.of("top", 1));
     }
 
+    @Entity(name = "Crate")
+    static class Crate {
+        @Id int id;
+
+        @ElementCollection
+        @Convert(converter = CodeConverter.class)
+        Set<Code> codes = new HashSet<>();
+
+        @ElementCollection List<Line> lines = new ArrayList<>();
+
+        @ElementCollection
+        @Convert(converter = TextConverter.class)
+        List<StringBuilder> remarks = new ArrayList<>();
+
+        @OneToMany(mappedBy = "crate", cascade = CascadeType.PERSIST)
+        List<Parcel> parcels = new ArrayList<>();
+    }
+
+    @Entity(name = "Parcel")
+    static class Parcel {
+        @Id @GeneratedValue Long id;
+        @ManyToOne Crate crate;
+    }
+
+    @Embeddable
+    static class Line {
+        @Convert(converter = CodeConverter.class)
+        Code code;
+    }
+
+    /** Counts its comparisons. */
+    @Immutable
+    record Code(int number) {
+        static final AtomicInteger COMPARISONS = new AtomicInteger();
+
+        @Override
+        public boolean equals(Object other) {
+            COMPARISONS.incrementAndGet();
+            return other instanceof Code code && number == code.number;
+        }
+
+        @Override
+        public int hashCode() {
+            return number * 0x9E3779B1;
+        }
+    }
+
+    public static class CodeConverter implements AttributeConverter<Code, Integer> {
+        @Override
+        public Integer convertToDatabaseColumn(Code code) {
+            return code.number();
+        }
+
+        @Override
+        public Code convertToEntityAttribute(Integer number) {
+            return new Code(number);
+        }
+    }
+
     @EnableTransactionManagement
     static class Shop {
         @WithLock(key = "#p0")
@@ -210,7 +272,10 @@ class StaleEntitiesTest {
                         Invoice.class.getName(),
                         Team.class.getName(),
                         Player.class.getName(),
-                        Badge.class.getName()));
+                        Badge.class.getName(),
+                        Crate.class.getName(),
+                        Parcel.class.getName(),
+                        Line.class.getName()));
         unit.setJpaPropertyMap(Map.of("hibernate.hbm2ddl.auto", "create-only"));
         unit.afterPropertiesSet();
         factory = unit.getObject();
@@ -240,7 +305,9 @@ class StaleEntitiesTest {
         rival.execute(
                 "DELETE FROM Item_notes; DELETE FROM Item_bins; UPDATE Item SET parent = NULL;"
                         + " DELETE FROM Item; DELETE FROM Player; DELETE FROM Team_badges;"
-                        + " DELETE FROM Team; DELETE FROM Invoice");
+                        + " DELETE FROM Team; DELETE FROM Invoice; DELETE FROM Crate_codes;"
+                        + " DELETE FROM Crate_lines; DELETE FROM Crate_remarks; DELETE FROM Parcel;"
+                        + " DELETE FROM Crate");
         Item basket = newItem("basket");
         basket.parts.addAll(List.of(newItem("apple"), newItem("pear")));
         transaction.executeWithoutResult(status -> entities.persist(basket));
@@ -514,6 +581,73 @@ class StaleEntitiesTest {
 
         assertThat(rival.queryForList("SELECT title FROM Team_badges", String.class))
                 .containsExactlyInAnyOrder("league", "medal");
+    }
+
+    /** Returns a crate with the codes 1 to 1,000 and a line for each. */
+    private Crate crate() {
+        rival.execute(
+                "INSERT INTO Crate (id) VALUES (1); INSERT INTO Crate_codes (Crate_id, codes)"
+                        + " SELECT 1, x FROM SYSTEM_RANGE(1, 1000); INSERT INTO Crate_lines"
+                        + " (Crate_id, code) SELECT Crate_id, codes FROM Crate_codes; INSERT INTO"
+                        + " Crate_remarks (Crate_id, remarks) VALUES (1, 'a'), (1, 'b')");
+        return entities.find(Crate.class, 1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"codes", "lines"})
+    void comparisonOfValuesIsLinear(String collection) {
+        Crate crate = crate();
+        assertThat(collection.equals("codes") ? crate.codes : crate.lines).hasSize(1000);
+        rival.execute("UPDATE Crate_codes SET codes = -codes; UPDATE Crate_lines SET code = -code");
+        Code.COMPARISONS.set(0);
+
+        int comparisons = shop.withoutTransaction(Code.COMPARISONS::get);
+
+        assertThat(comparisons).isLessThan(10_000);
+        assertThat(crate.codes).contains(new Code(-1)).doesNotContain(new Code(1));
+        assertThat(crate.lines).hasSize(1000).allMatch(line -> line.code.number() < 0);
+    }
+
+    @Test
+    void addedElementIsNoConflictIfTheOthersLackEquals() {
+        crate().remarks.add(new StringBuilder("c"));
+
+        sell("apple");
+
+        assertThat(rival.queryForList("SELECT remarks FROM Crate_remarks", String.class))
+                .containsExactlyInAnyOrder("a", "b", "c");
+    }
+
+    private static void addParcel(Crate crate) {
+        Parcel parcel = new Parcel();
+        parcel.crate = crate;
+        crate.parcels.add(parcel);
+    }
+
+    @Test
+    void elementWithoutAnIdIsRefusedBesideAnothersElement() {
+        Crate crate = crate();
+        assertThat(crate.parcels).isEmpty();
+        addParcel(crate);
+        rival.update("INSERT INTO Parcel (id, crate_id) VALUES (-1, 1)");
+
+        assertThatThrownBy(() -> sell("apple"))
+                .isInstanceOf(OptimisticLockingFailureException.class);
+    }
+
+    @Test
+    void elementWithoutAnIdIsKeptBesideASavedOneOfTheSameRequest() {
+        Crate crate = crate();
+        assertThat(crate.parcels).isEmpty();
+        Parcel saved = new Parcel();
+        saved.crate = crate;
+        transaction.executeWithoutResult(status -> entities.persist(saved));
+        crate.parcels.add(saved);
+        addParcel(crate);
+
+        sell("apple");
+
+        assertThat(rival.queryForList("SELECT id FROM Parcel")).hasSize(2);
     }
 
     @Test
