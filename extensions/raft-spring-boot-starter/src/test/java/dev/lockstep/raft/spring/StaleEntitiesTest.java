@@ -18,6 +18,7 @@ import jakarta.persistence.GeneratedValue;
 import jakarta.persistence.Id;
 import jakarta.persistence.IdClass;
 import jakarta.persistence.JoinColumn;
+import jakarta.persistence.LockModeType;
 import jakarta.persistence.ManyToOne;
 import jakarta.persistence.OneToMany;
 import jakarta.persistence.OneToOne;
@@ -490,20 +491,74 @@ class StaleEntitiesTest {
 
     @Test
     void versionFollowsTheRowUnlessTheEntityHasUnsavedChanges() {
-        rival.update(
-                "INSERT INTO Invoice (shop, serial, version, total, remark) VALUES ('shop', 1, 0,"
-                        + " 1, 'a')");
-        Invoice invoice = entities.find(Invoice.class, new Invoice.Key("shop", 1));
-        rival.update("UPDATE Invoice SET version = 1, total = 5");
+        Invoice invoice = outdatedInvoice();
 
         assertThat(shop.<Integer>locked("invoice", () -> invoice.gross + invoice.total++))
                 .isEqualTo(15);
-        assertThat(rival.queryForObject("SELECT total FROM Invoice", Integer.class)).isEqualTo(6);
+        assertThat(storedTotal()).isEqualTo(6);
 
         invoice.remark.append("b");
         rival.update("UPDATE Invoice SET version = version + 1, total = 7");
         assertThatThrownBy(() -> sell("apple"))
                 .isInstanceOf(OptimisticLockingFailureException.class);
+    }
+
+    /** Returns an invoice that was loaded with a total of 1, which is now 5. */
+    private Invoice outdatedInvoice() {
+        rival.update(
+                "INSERT INTO Invoice (shop, serial, version, total, remark) VALUES ('shop', 1, 0,"
+                        + " 1, 'a')");
+        Invoice invoice = entities.find(Invoice.class, new Invoice.Key("shop", 1));
+        rival.update("UPDATE Invoice SET version = 1, total = 5");
+        return invoice;
+    }
+
+    private int storedTotal() {
+        return rival.queryForObject("SELECT total FROM Invoice", Integer.class);
+    }
+
+    @Test
+    void versionStillRefusesTheCallersWriteAfterAnUnrelatedLockedCall() {
+        Invoice invoice = outdatedInvoice();
+        int raised = invoice.total + 10;
+
+        assertThatThrownBy(
+                        () ->
+                                transaction.executeWithoutResult(
+                                        _ -> {
+                                            sell("apple");
+                                            invoice.total = raised;
+                                        }))
+                .isInstanceOf(OptimisticLockingFailureException.class);
+        assertThat(storedTotal()).isEqualTo(5);
+    }
+
+    @Test
+    void laterLockedCallsWriteAnEntityThatTheFirstOnlyRead() {
+        Invoice invoice = outdatedInvoice();
+
+        assertThat(shop.<Integer>locked("invoice", () -> invoice.total)).isEqualTo(5);
+        shop.withoutTransaction(() -> transaction.execute(_ -> invoice.total++));
+        shop.locked("invoice", () -> invoice.total++);
+        transaction.executeWithoutResult(_ -> invoice.total++);
+
+        assertThat(storedTotal()).isEqualTo(8);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"OPTIMISTIC", "OPTIMISTIC_FORCE_INCREMENT", "PESSIMISTIC_WRITE"})
+    void lockedMethodCanLockAnOutdatedEntity(LockModeType mode) {
+        Invoice invoice = outdatedInvoice();
+
+        int total =
+                shop.locked(
+                        "invoice",
+                        () -> {
+                            entities.lock(invoice, mode);
+                            return invoice.total;
+                        });
+
+        assertThat(total).isEqualTo(5);
     }
 
     @Test
