@@ -22,18 +22,21 @@ final class RowCache {
     private final Segment[] segments;
     private final AtomicLong owners = new AtomicLong();
 
-    private RowCache(long bytes, IntFunction<ByteBuffer> allocator) {
+    private RowCache(long bytes, IntFunction<ByteBuffer> allocator, boolean mayPause) {
         segments = new Segment[Math.toIntExact(bytes / Segment.BYTES)];
-        Arrays.setAll(segments, unused -> new Segment(allocator.apply(Segment.BYTES)));
+        Arrays.setAll(segments, unused -> new Segment(allocator.apply(Segment.BYTES), mayPause));
     }
 
     static RowCache onHeap(long bytes) {
-        return new RowCache(bytes, ByteBuffer::allocate);
+        return new RowCache(bytes, ByteBuffer::allocate, false);
     }
 
-    /** Creates a cache in native memory, which must not be used once the arena is closed. */
+    /**
+     * Creates a cache in native memory, which must not be used once the arena is closed. It pauses
+     * while its rows are hardly read again, because filling it would only slow such a store.
+     */
     static RowCache in(Arena arena, long bytes) {
-        return new RowCache(bytes, size -> arena.allocate(size, Long.BYTES).asByteBuffer());
+        return new RowCache(bytes, size -> arena.allocate(size, Long.BYTES).asByteBuffer(), true);
     }
 
     /** Returns an owner that has no rows yet. The rows of an abandoned one are evicted in time. */
@@ -86,26 +89,42 @@ final class RowCache {
         /** A larger row would evict dozens of others, and costs more to copy than to find. */
         private static final int MAX_RECORD_BYTES = RING_BYTES / 32;
 
+        /** A hit saves about as much as this many records cost. */
+        private static final int MAX_RECORDS_PER_HIT = 8;
+
+        private static final int PAUSED_CALLS_PER_RECORD = 8;
+
         private static final int KEY_LENGTH = Long.BYTES;
         private static final int VALUE_LENGTH = KEY_LENGTH + Character.BYTES;
         private static final int KEY = VALUE_LENGTH + Character.BYTES;
 
         private final LongBuffer index;
         private final ByteBuffer ring;
+        private final boolean mayPause;
 
         /** The position of the next record. Starts so that an empty slot counts as overwritten. */
         private long end = 2L * RING_BYTES;
 
-        Segment(ByteBuffer zeros) {
+        // The current lap of the ring.
+        private long lapStart = end;
+        private long records;
+        private long hits;
+
+        /** The calls that are left to ignore. The segment is empty meanwhile. */
+        private long pausedCalls;
+
+        Segment(ByteBuffer zeros, boolean mayPause) {
+            this.mayPause = mayPause;
             ring = zeros.slice(0, RING_BYTES);
             index = zeros.position(RING_BYTES).order(ByteOrder.nativeOrder()).asLongBuffer();
         }
 
         synchronized byte @Nullable [] get(long hash, long owner, byte[] key) {
-            int slot = find(hash, owner, key);
+            int slot = isPaused() ? -1 : find(hash, owner, key);
             if (slot < 0) {
                 return null;
             }
+            hits++;
             int record = offset(index.get(slot));
             byte[] value = new byte[ring.getChar(record + VALUE_LENGTH)];
             ring.get(record + KEY + key.length, value);
@@ -113,6 +132,9 @@ final class RowCache {
         }
 
         synchronized void put(long hash, long owner, byte[] key, byte @Nullable [] value) {
+            if (isPaused()) {
+                return;
+            }
             int slot = find(hash, owner, key);
             if (slot >= 0) {
                 int record = offset(index.get(slot));
@@ -124,7 +146,26 @@ final class RowCache {
             }
             if (value != null && (long) KEY + key.length + value.length <= MAX_RECORD_BYTES) {
                 index.put(oldestSlot(hash), append(owner, key, value) << Byte.SIZE | (hash & 0xff));
+                records++;
+                if (end - lapStart >= RING_BYTES) {
+                    endLap();
+                }
             }
+        }
+
+        /** Counts a call towards the end of a pause. */
+        private boolean isPaused() {
+            return pausedCalls > 0 && pausedCalls-- > 0;
+        }
+
+        private void endLap() {
+            if (mayPause && hits * MAX_RECORDS_PER_HIT < records) {
+                pausedCalls = records * PAUSED_CALLS_PER_RECORD;
+                end += RING_BYTES; // forgets the rows, whose updates the pause will miss
+            }
+            lapStart = end;
+            records = 0;
+            hits = 0;
         }
 
         private long append(long owner, byte[] key, byte[] value) {

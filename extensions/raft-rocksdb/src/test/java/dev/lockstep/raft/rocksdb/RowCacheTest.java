@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RowCacheTest {
-    private final RowCache cache = RowCache.in(Arena.ofAuto(), 2 * RowCache.MIN_BYTES);
+    private final RowCache cache = RowCache.onHeap(2 * RowCache.MIN_BYTES);
     private final RocksMemory memory = RocksMemory.shared().withRowCache(RowCache.MIN_BYTES);
 
     @TempDir Path root;
@@ -59,6 +59,37 @@ class RowCacheTest {
 
         assertThat(IntStream.range(0, 17_000)).allMatch(i -> cache.get(owner, key(i)) == null);
         assertThat(IntStream.range(19_000, 20_000)).allMatch(i -> cache.get(owner, key(i)) != null);
+    }
+
+    @Test
+    void nativeCachePausesWithoutHitsAndResumesWithoutStaleRows() {
+        RowCache rows = RowCache.in(Arena.ofAuto(), RowCache.MIN_BYTES);
+        int written = 0;
+        for (; written < 1_100; written++) { // a little more than one lap
+            rows.put(1, key(written), value(200, 1));
+        }
+        assertThat(rows.get(1, key(written - 1))).isNull();
+
+        for (int i = 0; i < written; i++) {
+            rows.put(1, key(i), value(200, 2));
+        }
+        for (int call = 0; call < 8 * written; call++) {
+            rows.put(1, key(written), value(200, 3));
+        }
+
+        assertThat(rows.get(1, key(written))).isEqualTo(value(200, 3));
+        assertThat(IntStream.range(0, written)).allMatch(i -> rows.get(1, key(i)) == null);
+    }
+
+    @Test
+    void nativeCacheKeepsRunningWhileSomeRowsAreReadAgain() {
+        RowCache rows = RowCache.in(Arena.ofAuto(), RowCache.MIN_BYTES);
+        for (int i = 0; i < 10_000; i++) {
+            rows.put(1, key(i), value(200, i));
+            if (i % 4 == 0) {
+                assertThat(rows.get(1, key(i))).isEqualTo(value(200, i));
+            }
+        }
     }
 
     @Test
