@@ -16,7 +16,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
@@ -24,13 +23,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The meters of one group, or of all groups if group tags are disabled. */
 final class GroupMeters {
-    private static final int TIMED_COMPLETIONS_PER_BATCH = 8;
-
     final Registered registered;
     final Timer commit;
     final Timer applyWait;
     final Timer apply;
-    private final DistributionSummary applied;
+    final DistributionSummary applied;
     final Timer completion;
     final Timer proposal;
     final Counter unknown;
@@ -46,8 +43,6 @@ final class GroupMeters {
 
     /** Null until the members are known, and if the meters are shared by all groups. */
     private volatile @Nullable Set<NodeId> members;
-
-    private volatile int lastBatchEntries = 1;
 
     /** The meters for replication to one peer. */
     static final class Peer {
@@ -104,16 +99,6 @@ final class GroupMeters {
 
     private Counter snapshots(String event) {
         return registered.counter("lockstep.snapshots", "Snapshots", "event", event);
-    }
-
-    void batchApplied(int entries) {
-        applied.record(entries);
-        lastBatchEntries = Math.max(1, entries);
-    }
-
-    /** Selects a few completions per batch, at random because later ones may wait longer. */
-    boolean samplesCompletion() {
-        return ThreadLocalRandom.current().nextInt(lastBatchEntries) < TIMED_COMPLETIONS_PER_BATCH;
     }
 
     /** Drops late measurements of a peer that is no longer a member. */

@@ -189,7 +189,7 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
                 target -> {
                     target.applyWait.record(waitNanos, TimeUnit.NANOSECONDS);
                     target.apply.record(nanos, TimeUnit.NANOSECONDS);
-                    target.batchApplied(entries);
+                    target.applied.record(entries);
                 });
     }
 
@@ -198,10 +198,7 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
         of(
                 group,
                 target -> {
-                    if (target.samplesCompletion()) {
-                        target.completion.record(nanos, TimeUnit.NANOSECONDS);
-                    }
-                    // Not sampled: its count is the throughput, and a timer takes no weights.
+                    target.completion.record(nanos, TimeUnit.NANOSECONDS);
                     target.proposal.record(totalNanos, TimeUnit.NANOSECONDS);
                 });
     }

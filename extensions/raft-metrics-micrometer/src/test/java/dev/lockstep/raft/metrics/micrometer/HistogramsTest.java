@@ -53,22 +53,6 @@ final class HistogramsTest {
         assertThat(registry.getMeters()).containsExactlyInAnyOrderElementsOf(before);
     }
 
-    @Test
-    void largeBatchesSampleCompletionsAndCountEveryProposal() {
-        MicrometerMetrics metrics = builder.build();
-        GroupId group = new GroupId("g");
-        metrics.groupOpened(group);
-        for (int entries : new int[] {8, 800}) {
-            metrics.applied(group, 0, 1, entries);
-            for (int i = 0; i < 20_000; i++) {
-                metrics.completed(group, 1, 2);
-            }
-        }
-
-        assertThat(registry.get("lockstep.proposal").timer().count()).isEqualTo(40_000);
-        assertThat(registry.get("lockstep.completion").timer().count()).isBetween(20_001L, 21_000L);
-    }
-
     private CountAtBucket[] buckets(String name) {
         return ((HistogramSupport) registry.get(name).meter()).takeSnapshot().histogramCounts();
     }
