@@ -37,6 +37,7 @@ public final class KvClient implements Client {
         var config =
                 DefaultJedisClientConfig.builder()
                         .timeoutMillis(Math.toIntExact(timeout.toMillis()))
+                        .autoNegotiateProtocol(false)
                         .clientSetInfoConfig(ClientSetInfoConfig.DISABLED)
                         .build();
         try {

@@ -23,6 +23,7 @@ final class KvCommands {
         var config =
                 DefaultJedisClientConfig.builder()
                         .timeoutMillis(Math.toIntExact(timeout.toMillis()))
+                        .autoNegotiateProtocol(false)
                         .clientSetInfoConfig(ClientSetInfoConfig.DISABLED)
                         .build();
         try (Jedis jedis =

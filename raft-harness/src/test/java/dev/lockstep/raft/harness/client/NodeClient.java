@@ -30,6 +30,7 @@ public final class NodeClient implements AutoCloseable {
     private static final JedisClientConfig CONFIG =
             DefaultJedisClientConfig.builder()
                     .timeoutMillis((int) REPLY_TIMEOUT.toMillis())
+                    .autoNegotiateProtocol(false)
                     .build();
 
     private final String node;

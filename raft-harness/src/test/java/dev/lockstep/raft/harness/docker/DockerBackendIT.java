@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.testcontainers.images.builder.ImageFromDockerfile;
 import org.testcontainers.utility.ResourceReaper;
+import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.exceptions.JedisException;
 
@@ -40,7 +42,7 @@ import redis.clients.jedis.exceptions.JedisException;
  */
 @Tag("slow")
 @ExtendWith(EngineCondition.class)
-@Timeout(value = 6, unit = TimeUnit.MINUTES)
+@Timeout(value = 12, unit = TimeUnit.MINUTES)
 class DockerBackendIT {
     private static final Path MODULE = Path.of("../examples/kv");
     private static final KvApplication SERVER = new KvApplication(List.of(), List.of());
@@ -51,12 +53,23 @@ class DockerBackendIT {
     @BeforeAll
     static void buildImage() throws Exception {
         List<Path> jars = new ArrayList<>();
-        for (String folder : List.of("target", "target/lib")) {
-            try (var found = Files.newDirectoryStream(MODULE.resolve(folder), "*.jar")) {
-                found.forEach(jars::add);
-            }
+        // The shaded command beside these would hide their classes, in the file system's order.
+        try (var server = Files.newDirectoryStream(MODULE.resolve("target"), "example-kv-*.jar");
+                var libraries = Files.newDirectoryStream(MODULE.resolve("target/lib"), "*.jar")) {
+            server.forEach(jars::add);
+            libraries.forEach(jars::add);
         }
         backend = KvImage.backend(MODULE, jars, List.of());
+    }
+
+    /** The report of a failed test then shows why a node did not start. */
+    @AfterEach
+    void printLogs() throws IOException {
+        try (var logs = Files.newDirectoryStream(directory, "*.log")) {
+            for (Path log : logs) {
+                System.out.println(log.getFileName() + ":\n" + Files.readString(log));
+            }
+        }
     }
 
     @Test
@@ -81,7 +94,8 @@ class DockerBackendIT {
             for (String node : cluster.nodes()) {
                 cluster.start(node);
             }
-            await().until(() -> cluster.nodes().stream().allMatch(cluster::isReady));
+            await().failFast(() -> assertThat(cluster.unexpectedExits()).isEmpty())
+                    .until(() -> cluster.nodes().stream().allMatch(cluster::isReady));
             checkContainers();
             // From here on, every quorum needs both n1 and n2.
             cluster.pause("n3");
@@ -196,7 +210,12 @@ class DockerBackendIT {
 
     private static boolean canWrite(Cluster cluster) {
         InetSocketAddress address = cluster.clientAddress("n1");
-        try (Jedis client = new Jedis(address.getHostString(), address.getPort(), 1000)) {
+        var config =
+                DefaultJedisClientConfig.builder()
+                        .timeoutMillis(1000)
+                        .autoNegotiateProtocol(false)
+                        .build();
+        try (Jedis client = new Jedis(address.getHostString(), address.getPort(), config)) {
             return client.incr("writes") > 0;
         } catch (JedisException failed) {
             return false;
@@ -215,7 +234,8 @@ class DockerBackendIT {
                 .toList();
     }
 
+    /** All containers together may get only one thread's share of a busy machine's CPUs. */
     private static ConditionFactory await() {
-        return Awaitility.await().atMost(Duration.ofSeconds(60)).dontCatchUncaughtExceptions();
+        return Awaitility.await().atMost(Duration.ofMinutes(3)).dontCatchUncaughtExceptions();
     }
 }
