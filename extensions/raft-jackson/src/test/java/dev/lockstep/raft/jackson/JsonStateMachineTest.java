@@ -237,6 +237,8 @@ class JsonStateMachineTest {
         assertThatThrownBy(() -> restore(machine, "{\"bans\":[1]}"))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("has no component \"bans\"");
+        assertThatThrownBy(() -> restore(machine, "{\"bans\":null}"))
+                .hasMessageContaining("has no component \"bans\"");
         assertThatThrownBy(() -> restore(machine, "{\"joins\":1")).isInstanceOf(IOException.class);
         assertThatThrownBy(() -> restore(machine, "")).isInstanceOf(IOException.class);
         restore(machine, "{\"joins\":1}");

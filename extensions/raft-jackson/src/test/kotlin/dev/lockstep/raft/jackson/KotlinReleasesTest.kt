@@ -2,6 +2,7 @@ package dev.lockstep.raft.jackson
 
 import dev.lockstep.raft.model.Payload
 import org.assertj.core.api.Assertions.assertThat
+import org.assertj.core.api.Assertions.assertThatThrownBy
 import org.junit.jupiter.api.Test
 
 /** The expected texts and hashes are those of release 0.10.0 for the classes in [Records]. */
@@ -89,6 +90,21 @@ class KotlinReleasesTest {
     fun newNullablePropertyLeavesAnEventUnchanged() {
         assertThat(JsonCodecs.ofEvents(Done::class.java).encode(Done(1)))
             .isEqualTo(JsonCodecs.ofEvents(First.Done::class.java).encode(First.Done(1)))
+    }
+
+    data class Tagged(val id: Long, val labels: List<String>?)
+
+    @Test
+    fun restoreSkipsTheNullOfANewProperty() {
+        assertThat(holder(First.Done(1)).load("""{"note":null}""")).isEqualTo(First.Done(0))
+        assertThat(holder(Done(1)).load("""{"extra":null,"note":null}""")).isEqualTo(Done(0))
+    }
+
+    @Test
+    fun restoreRefusesTheNullOfARenamedProperty() {
+        assertThatThrownBy { holder(Tagged(1, null)).load("""{"id":1,"tags":null}""") }
+            .hasMessageContaining("renamed")
+        assertThatThrownBy { holder(Done(1)).load("""{"id":1,"remark":null}""") }.hasMessageContaining("renamed")
     }
 
     data class Put(val user: UserId, val queue: String?, val tags: List<String?>)
