@@ -1,6 +1,7 @@
 package com.example.invoices;
 
 import dev.lockstep.raft.spring.WithLock;
+import jakarta.persistence.EntityManager;
 import org.springframework.stereotype.Service;
 import org.springframework.transaction.annotation.Transactional;
 
@@ -8,15 +9,18 @@ import org.springframework.transaction.annotation.Transactional;
 @Service
 class InvoiceService {
     private final Numberings numberings;
+    private final EntityManager entities;
 
-    InvoiceService(Numberings numberings) {
+    InvoiceService(Numberings numberings, EntityManager entities) {
         this.numberings = numberings;
+        this.entities = entities;
     }
 
     @WithLock(key = "'invoices/' + #shop", waitTime = "30s")
     @Transactional
     public long nextNumber(String shop) {
         Numbering numbering = numberings.findById(shop).orElseThrow();
+        entities.refresh(numbering); // only needed if the request has loaded it before
         return ++numbering.issued;
     }
 }

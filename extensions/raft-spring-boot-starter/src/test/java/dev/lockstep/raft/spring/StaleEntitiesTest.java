@@ -18,7 +18,6 @@ import jakarta.persistence.GeneratedValue;
 import jakarta.persistence.Id;
 import jakarta.persistence.IdClass;
 import jakarta.persistence.JoinColumn;
-import jakarta.persistence.LockModeType;
 import jakarta.persistence.ManyToOne;
 import jakarta.persistence.OneToMany;
 import jakarta.persistence.OneToOne;
@@ -489,18 +488,30 @@ class StaleEntitiesTest {
                 .isEqualTo(9);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void versionRefusesAValueFromBeforeTheLock(boolean inTransaction) {
+        Invoice invoice = outdatedInvoice();
+        int raised = invoice.total + 10;
+
+        assertThatThrownBy(
+                        () ->
+                                request(
+                                        inTransaction,
+                                        () -> shop.locked("invoice", () -> invoice.total = raised)))
+                .isInstanceOf(OptimisticLockingFailureException.class);
+        assertThat(storedTotal()).isEqualTo(5);
+    }
+
     @Test
-    void versionFollowsTheRowUnlessTheEntityHasUnsavedChanges() {
+    void versionedEntityIsRefreshedUnlessItHasUnsavedChanges() {
         Invoice invoice = outdatedInvoice();
 
-        assertThat(shop.<Integer>locked("invoice", () -> invoice.gross + invoice.total++))
+        assertThat(shop.<Integer>locked("invoice", () -> invoice.gross + invoice.total))
                 .isEqualTo(15);
-        assertThat(storedTotal()).isEqualTo(6);
 
         invoice.remark.append("b");
-        rival.update("UPDATE Invoice SET version = version + 1, total = 7");
-        assertThatThrownBy(() -> sell("apple"))
-                .isInstanceOf(OptimisticLockingFailureException.class);
+        assertThatThrownBy(() -> sell("apple")).hasMessageContaining("did not run");
     }
 
     /** Returns an invoice that was loaded with a total of 1, which is now 5. */
@@ -534,10 +545,15 @@ class StaleEntitiesTest {
     }
 
     @Test
-    void laterLockedCallsWriteAnEntityThatTheFirstOnlyRead() {
+    void entityThatTheMethodHasRefreshedCanBeWritten() {
         Invoice invoice = outdatedInvoice();
 
-        assertThat(shop.<Integer>locked("invoice", () -> invoice.total)).isEqualTo(5);
+        shop.locked(
+                "invoice",
+                () -> {
+                    entities.refresh(invoice);
+                    return invoice;
+                });
         shop.withoutTransaction(() -> transaction.execute(_ -> invoice.total++));
         shop.locked("invoice", () -> invoice.total++);
         transaction.executeWithoutResult(_ -> invoice.total++);
@@ -546,19 +562,14 @@ class StaleEntitiesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"OPTIMISTIC", "OPTIMISTIC_FORCE_INCREMENT", "PESSIMISTIC_WRITE"})
-    void lockedMethodCanLockAnOutdatedEntity(LockModeType mode) {
+    @ValueSource(booleans = {true, false})
+    void outdatedVersionFailsNoCallThatLeavesItsEntityUnchanged(boolean inTransaction) {
         Invoice invoice = outdatedInvoice();
 
-        int total =
-                shop.locked(
-                        "invoice",
-                        () -> {
-                            entities.lock(invoice, mode);
-                            return invoice.total;
-                        });
+        request(inTransaction, () -> List.of("apple", "pear").forEach(this::sell));
 
-        assertThat(total).isEqualTo(5);
+        assertThat(List.of(stored("apple"), stored("pear"), invoice.total))
+                .containsExactly(99, 99, 5);
     }
 
     @Test
