@@ -1,12 +1,14 @@
 package com.example.inventory;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import dev.lockstep.raft.jackson.JsonCodecs;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.rocksdb.ReadView;
 import dev.lockstep.raft.rocksdb.RocksStateMachine;
@@ -14,12 +16,17 @@ import dev.lockstep.raft.rocksdb.Table;
 import dev.lockstep.raft.rocksdb.Transaction;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.function.ToLongFunction;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /** Is here because neither of raft-rocksdb and raft-jackson depends on the other. */
 class JsonKeysTest {
     record Key(long id) {}
+
+    private static final Codec<Key> JSON = JsonCodecs.of(Key.class);
 
     private static final class Scanner extends RocksStateMachine<String, String, Long> {
         Scanner(Path directory) {
@@ -71,5 +78,76 @@ class JsonKeysTest {
                 .filteredOn(event -> event.getMessage().contains("Table.keyOf"))
                 .extracting(event -> event.getArgumentArray()[1])
                 .containsExactly("record", "number", "wrapped");
+    }
+
+    @Test
+    void rangeOverJsonKeysIsRefusedWhateverWrapsTheCodec() {
+        for (Codec<Key> keys : List.of(JSON, Codec.of(JSON::encode, JSON::decode))) {
+            Table<Key, String> table = Table.of("rows", keys, Table.STRING);
+            ToLongFunction<Transaction> scans =
+                    tx -> {
+                        tx.put(table, new Key(6), "");
+                        assertThatThrownBy(() -> tx.scan(table, null, new Key(5)))
+                                .hasMessageContainingAll("Table.keyOf", "Table.BYTES");
+                        assertThatThrownBy(() -> tx.scanPrefix(table, new Key(5)))
+                                .hasMessageContaining("Table.keyOf");
+                        return tx.scan(table.where().after(new Key(5))).count();
+                    };
+            assertThat(applied(scans)).as("a page").isEqualTo(1);
+        }
+    }
+
+    @Test
+    void boundOfAnotherCodecMayLookLikeJson() {
+        Codec<String> text = Codec.of(Payload::of, Payload::asString);
+        Codec<Long> binary = Codec.of(Payload::of, Payload::asLong);
+        long hash = Payload.of("{\"12345}").asLong();
+
+        assertThat(applied(tx -> rangeFrom(tx, text, "{\"id\":1}"))).isEqualTo(1);
+        assertThat(applied(tx -> rangeFrom(tx, binary, hash))).isEqualTo(1);
+    }
+
+    /** A command that is already in a log must keep its effect, even if it missed rows. */
+    @Test
+    void tableOfBytesGivesTheRangeThatJsonKeysHad() {
+        Table<Key, String> table = Table.of("rows", JSON, Table.STRING);
+        Table<Payload, String> stored = Table.of("rows", Table.BYTES, Table.STRING);
+        ToLongFunction<Transaction> sumBefore5 =
+                tx -> {
+                    LongStream.of(1, 5, 9, 10).forEach(id -> tx.put(table, new Key(id), ""));
+                    return tx.scan(stored, null, JSON.encode(new Key(5)))
+                            .mapToLong(row -> JSON.decode(row.key()).id())
+                            .sum();
+                };
+
+        assertThat(applied(sumBefore5)).isEqualTo(1 + 10);
+    }
+
+    private static <K> long rangeFrom(Transaction tx, Codec<K> keys, K key) {
+        Table<K, String> table = Table.of("rows", keys, Table.STRING);
+        tx.put(table, key, "");
+        return tx.scan(table, key, null).count();
+    }
+
+    private static long applied(ToLongFunction<Transaction> command) {
+        class Machine extends RocksStateMachine<String, String, Long> {
+            Machine(Path directory) {
+                super(PageViews.CODECS, directory);
+            }
+
+            @Override
+            protected Long apply(String unused, Transaction tx) {
+                return command.applyAsLong(tx);
+            }
+
+            @Override
+            protected Long read(String query, ReadView view) {
+                return 0L;
+            }
+        }
+        try (RaftCluster cluster = RaftCluster.simulated(1, 1)) {
+            var group = cluster.openDurable("g", Machine::new);
+            return group.onLeader().typed(PageViews.CODECS).propose("").join();
+        }
     }
 }

@@ -112,18 +112,37 @@ public final class Table<K, V> {
                         + "' have no components, because their codec is not from Table.keyOf");
     }
 
-    /** Returns whether the keys are JSON, judged by their codec or by one stored key. */
+    /** Returns whether the keys seem to be JSON, judged by their codec or by one stored key. */
     @SuppressWarnings("ReferenceEquality") // the very same object is meant
     boolean hasJsonKeys(byte[] key) {
         if (keys == STRING || keys == LONG || keys == BYTES) {
             return false;
         }
-        // JsonCodecs makes codecs for commands. Others show by their bytes.
-        return (keys instanceof DescribedFormat && keys.commandSchema() != null)
+        return hasJsonCodec()
                 || (key.length > prefix.length + 2
                         && key[prefix.length] == '{'
                         && key[prefix.length + 1] == '"'
                         && key[key.length - 1] == '}');
+    }
+
+    /** {@code JsonCodecs} makes codecs for commands. Others show only by their bytes. */
+    private boolean hasJsonCodec() {
+        return keys instanceof DescribedFormat && keys.commandSchema() != null;
+    }
+
+    /**
+     * Tells JSON from text or a hash that only looks like it, whose codec accepts another last
+     * byte. Such a key can come from any caller, and must not halt the replicas.
+     */
+    private boolean needsClosingBrace(byte[] key) {
+        byte[] unclosed = key.clone();
+        unclosed[unclosed.length - 1]--;
+        try {
+            decodeKey(unclosed);
+            return false;
+        } catch (Exception malformed) { // a codec in Kotlin can throw a checked one
+            return true;
+        }
     }
 
     String name() {
@@ -192,14 +211,17 @@ public final class Table<K, V> {
 
     byte[] encodeBound(K key) {
         byte[] bound = encodeKey(key);
-        if (hasJsonKeys(bound)) {
+        if (hasJsonKeys(bound) && (hasJsonCodec() || needsClosingBrace(bound))) {
             throw new IllegalArgumentException(
                     "the keys of the table '"
                             + name
                             + "' are JSON, which sorts 10 before 9, so a range or prefix would miss"
-                            + " rows. Filter a scan of the whole table, or page through it with"
-                            + " where().after(key). For ranges, let commands move the rows to a"
-                            + " table with Table.keyOf, Table.LONG or Table.STRING");
+                            + " rows. A command that is already in a log must keep its effect: scan"
+                            + " a table of the same name with Table.BYTES keys, between the encoded"
+                            + " bounds. For correct ranges, let commands move the rows to a table"
+                            + " with Table.keyOf, Table.LONG or Table.STRING. To page through all"
+                            + " rows, use where().after(key). See 'JSON keys' in"
+                            + " docs/reference/keys.md");
         }
         return bound;
     }

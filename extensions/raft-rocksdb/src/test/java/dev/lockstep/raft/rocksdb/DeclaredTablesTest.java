@@ -1,7 +1,6 @@
 package dev.lockstep.raft.rocksdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
 import dev.lockstep.raft.model.Payload;
@@ -99,11 +98,6 @@ class DeclaredTablesTest {
                     .singleElement()
                     .asString()
                     .contains("without declaring it");
-            assertThatThrownBy(() -> newView(batch).scan(json, key, null))
-                    .hasMessageContaining("Table.keyOf");
-            assertThatThrownBy(() -> newView(batch).scanPrefix(json, key))
-                    .hasMessageContaining("Table.keyOf");
-            assertThat(newView(batch).scan(json.where().after(key))).as("a page").isEmpty();
             batch.put(json, json.encodeKey(key), 0, json.encodeValue("row"));
             assertThat(warningsOf(() -> newView(batch).scan(json).forEach(row -> {})))
                     .as("known from a row")
