@@ -84,8 +84,15 @@ final class LogTime {
             return reading;
         } catch (NotDone e) {
             Reading known = latest;
-            if (known == null || e.reason() != NotDone.Reason.REFUSED) {
+            if (e.reason() != NotDone.Reason.REFUSED) {
                 throw e;
+            } else if (known == null) {
+                throw new NotDone(
+                        e.reason(),
+                        "the log time is unknown. Let the authorizer admit the rate limiter"
+                                + " 'lockstep/log-time', and keep the quota of rate limiters from"
+                                + " filling: "
+                                + e.getMessage());
             }
             return known;
         }
