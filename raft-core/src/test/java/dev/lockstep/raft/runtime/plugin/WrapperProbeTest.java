@@ -9,11 +9,16 @@ import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.node.TypedStateMachine;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.ForwardingStateMachine;
+import dev.lockstep.raft.spi.PublishingStateMachine;
+import dev.lockstep.raft.spi.ScheduledCommand;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.DataInputStream;
+import java.lang.reflect.Proxy;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 class WrapperProbeTest {
@@ -66,7 +71,7 @@ class WrapperProbeTest {
         public void restore(DataInputStream in) {}
     }
 
-    private static final class Given extends Plain {
+    private static class Given extends Plain {
         private final StateMachine inner;
 
         Given(StateMachine inner) {
@@ -86,6 +91,93 @@ class WrapperProbeTest {
         public Payload query(Payload query) {
             return inner.query(query);
         }
+    }
+
+    private static final class Publishing extends Plain implements PublishingStateMachine {
+        @Override
+        public Payload apply(Command command, EventSink events) {
+            events.publish("topic", command.payload());
+            return Payload.EMPTY;
+        }
+    }
+
+    private static final class Timed extends Plain {
+        @Override
+        public ScheduledCommand<Payload> nextScheduledPayload() {
+            return ScheduledCommand.at(1, Payload.EMPTY);
+        }
+
+        @Override
+        public void validateProposal(Payload command) {}
+
+        @Override
+        public OptionalLong stateHash() {
+            return OptionalLong.of(1);
+        }
+    }
+
+    @Test
+    void wrapperOfAPublishingMachineIsRefused() {
+        StateMachine inner = new Publishing();
+        StateMachine capturing =
+                new Plain() {
+                    @Override
+                    public Payload apply(Command command) {
+                        return inner.apply(command);
+                    }
+                };
+        for (StateMachine wrapper :
+                new StateMachine[] {
+                    new Given(inner),
+                    new Given(inner) {},
+                    new Given(new ForwardingStateMachine(inner) {}),
+                    capturing
+                }) {
+            assertThatThrownBy(() -> WrapperProbe.check(wrapper))
+                    .hasMessageContaining("without forwarding [apply]");
+        }
+    }
+
+    @Test
+    void wrapperThatDropsTimersOrChecksIsRefused() {
+        assertThatThrownBy(() -> WrapperProbe.check(new Given(new Timed())))
+                .hasMessageContaining("[nextScheduledPayload, stateHash, validateProposal]");
+    }
+
+    @Test
+    void wrapperThatHidesAStoreIsRefused() {
+        Class<?> type = DurableStateMachine.class;
+        Object store =
+                Proxy.newProxyInstance(
+                        type.getClassLoader(), new Class<?>[] {type}, (_, _, _) -> null);
+        assertThatThrownBy(() -> WrapperProbe.check(new Given((StateMachine) store)))
+                .hasMessageContaining("implement DurableStateMachine");
+    }
+
+    @Test
+    void wrapperThatForwardsItsEventsByHandPasses() {
+        StateMachine inner = new Publishing();
+        StateMachine wrapper =
+                new Given(inner) {
+                    @Override
+                    public Payload apply(Command command, EventSink events) {
+                        return inner.apply(command, events);
+                    }
+                };
+        assertThatCode(() -> WrapperProbe.check(wrapper)).doesNotThrowAnyException();
+    }
+
+    @Test
+    void machineThatOnlyKnowsATypedOnePasses() {
+        StateMachine neighbor = new Typed();
+        StateMachine machine =
+                new Plain() {
+                    @Override
+                    public String toString() {
+                        return "beside " + neighbor;
+                    }
+                };
+        assertThatCode(() -> WrapperProbe.check(machine)).doesNotThrowAnyException();
     }
 
     @Test
