@@ -25,9 +25,9 @@ import java.util.zip.CRC32C;
  * links to immutable files. {@link #restore} recreates the files. Data is streamed through one
  * buffer.
  *
- * <p>The directory may be a symbolic link or a mount point. Symbolic links and special files inside
- * it are refused, and empty directories are omitted. A top-level {@code lost+found} directory
- * belongs to the file system and is neither included nor deleted.
+ * <p>The directory may be a mount point or, except for {@link #ofOwn}, a symbolic link. Symbolic
+ * links and special files inside it are refused, and empty directories are omitted. A top-level
+ * {@code lost+found} directory belongs to the file system and is neither included nor deleted.
  *
  * <p>The format has, for each file in name order: u8 1, the relative name with forward slashes, the
  * length (u64), the contents, and their CRC-32C (u32). It ends with u8 0. The enclosing snapshot
@@ -66,8 +66,16 @@ public final class FileSnapshot implements SnapshotSource {
     /**
      * Returns a snapshot that takes ownership of a directory: {@link #close} deletes the directory
      * and its contents.
+     *
+     * @throws IllegalArgumentException if the directory is itself a symbolic link
      */
     public static FileSnapshot ofOwn(Path directory) {
+        if (Files.isSymbolicLink(directory)) {
+            throw new IllegalArgumentException(
+                    directory
+                            + " is a symbolic link, so no snapshot was taken. To keep its target, use"
+                            + " FileSnapshot.of. To have the target deleted, pass toRealPath().");
+        }
         return new FileSnapshot(directory, true);
     }
 
@@ -126,9 +134,6 @@ public final class FileSnapshot implements SnapshotSource {
                 deleteContents(directory);
                 if (Directories.list(directory).isEmpty()) {
                     Files.delete(directory);
-                }
-                if (Files.isSymbolicLink(givenPath) && Files.notExists(givenPath)) {
-                    Files.delete(givenPath);
                 }
             } catch (IOException e) {
                 // The snapshot is unaffected, and a mount point can never be deleted.

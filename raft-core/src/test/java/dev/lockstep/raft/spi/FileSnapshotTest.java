@@ -177,14 +177,26 @@ class FileSnapshotTest {
     @DisabledOnOs(value = OS.WINDOWS, disabledReason = "symbolic links need a privilege")
     void retargetedLinkChangesNeitherWhatIsWrittenNorWhatIsDeleted() throws IOException {
         Path from = checkpoint();
-        Path link = link("current", from);
-        FileSnapshot snapshot = FileSnapshot.ofOwn(link);
+        Path link = link("current", from.getParent());
+        FileSnapshot snapshot = FileSnapshot.ofOwn(link.resolve(from.getFileName()));
         Files.delete(link);
-        link("current", Files.createDirectory(temporary.resolve("next")));
+        Path next = temporary.resolve("next");
+        Path namesake = Files.createDirectories(next.resolve(from.getFileName()));
+        link("current", next);
         assertThat(write(snapshot)).isEqualTo(write(FileSnapshot.of(from)));
         snapshot.close();
         assertThat(from).doesNotExist();
-        assertThat(link).isDirectory();
+        assertThat(namesake).isDirectory();
+    }
+
+    @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "symbolic links need a privilege")
+    void targetOfALinkIsNotTakenOver() throws IOException {
+        Path live = checkpoint();
+        Path link = link("current", live);
+        assertThatThrownBy(() -> FileSnapshot.ofOwn(link).close())
+                .hasMessageContaining("FileSnapshot.of");
+        assertThat(contents(live)).hasSize(4);
     }
 
     @Test

@@ -197,6 +197,10 @@ final class StoreDirectory {
     }
 
     static void delete(Path database) {
-        FileSnapshot.ofOwn(database).close();
+        if (Files.isSymbolicLink(database)) {
+            boolean unused = database.toFile().delete();
+        } else {
+            FileSnapshot.ofOwn(database).close();
+        }
     }
 }

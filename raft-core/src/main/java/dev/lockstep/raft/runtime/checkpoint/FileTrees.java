@@ -67,7 +67,11 @@ final class FileTrees {
 
     /** Deletes as much as it can. The next open retries the rest. */
     static void delete(Path directory) {
-        FileSnapshot.ofOwn(directory).close();
+        if (Files.isSymbolicLink(directory)) {
+            boolean unused = directory.toFile().delete();
+        } else {
+            FileSnapshot.ofOwn(directory).close();
+        }
     }
 
     static void readFully(FileChannel file, long offset, ByteBuffer target) throws IOException {
