@@ -169,10 +169,20 @@ class AllGroupsTest {
 
     @Test
     @Tag("slow")
-    void setWithoutAManifestRestoresWithAWarning() throws IOException {
+    void setThatHasLostItsManifestIsRefused() throws IOException {
         backUp().prints("is complete");
         Files.delete(set.resolve("backup-set.manifest"));
-        restore(set).prints("has no manifest", "group 'c'", "Created");
+        Files.delete(file("b"));
+        restore(set).fails(3, "has no manifest");
+        restore(set, "--allow-incomplete").prints("has no manifest", "group 'c'", "Created");
+    }
+
+    @Test
+    @Tag("slow")
+    void fileWithoutAManifestRestoresWithAWarning() throws IOException {
+        backUp().prints("is complete");
+        Files.delete(set.resolve("backup-set.manifest"));
+        restore(file("c")).prints("starts empty", "group 'c'", "Created");
     }
 
     private Path file(String group) {

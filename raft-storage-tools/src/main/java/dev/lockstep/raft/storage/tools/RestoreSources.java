@@ -220,9 +220,17 @@ final class RestoreSources {
     private void check(Path directory, List<BackupReader> backups, boolean named)
             throws IOException {
         if (!BackupManifest.existsIn(directory)) {
-            if (backups.size() > 1 || (named && !backups.isEmpty())) {
+            if (named && !backups.isEmpty() && !allowIncomplete) {
+                throw new RefusedException(
+                        directory
+                                + " has no manifest, so it may lack groups, which would start empty."
+                                + " Nothing was changed. Copy the set again with its "
+                                + BackupManifest.FILE
+                                + ", name each backup file, or pass --allow-incomplete.");
+            }
+            if (!backups.isEmpty()) {
                 terminal.print(
-                        "Warning: %s has no manifest. Check that no group is missing below.",
+                        "Warning: %s has no manifest. A group that is missing below starts empty.",
                         directory);
             }
             return;
