@@ -397,8 +397,12 @@ class CoordinationCommandsTest {
             assertThat(post(path, target + "\"all\":true,\"prefix\":\"a\"}"))
                     .contains("give either");
         }
+        String ended = "{\"map\":\"m\",\"prefix\":\"\",\"endedBefore\":\"%s\"}";
+        assertThat(post("map", ended.formatted(Instant.MAX))).contains("the prefix is empty");
         for (ThrowingCallable delete :
                 List.<ThrowingCallable>of(
+                        () -> new Write.DeletePrefix("", 0),
+                        () -> new Write.DeletePrefix("", 1),
                         () -> map.deletePrefix(""),
                         () -> map.deletePrefix("", 1),
                         () -> Write.deletePrefix(""),

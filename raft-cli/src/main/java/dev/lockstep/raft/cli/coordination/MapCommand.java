@@ -184,13 +184,9 @@ public final class MapCommand {
             @Option(names = "--yes", description = "Do not ask for confirmation.") boolean yes,
             @Mixin CoordinationGroup.Selection selection)
             throws IOException {
-        boolean isEndedOnly = ended && key == null && prefix == null;
+        boolean isAll = all || (ended && key == null && prefix == null);
         Deletion.requireOne(
-                key,
-                prefix,
-                all || isEndedOnly,
-                "give either a KEY or --prefix, or --all or --ended alone");
-        String start = isEndedOnly ? "" : prefix;
+                key, prefix, isAll, "give either a KEY or --prefix, or --all or --ended alone");
         if (revision != null && key == null) {
             throw new CommandException(Exit.USAGE, "--revision needs a KEY");
         }
@@ -217,8 +213,8 @@ public final class MapCommand {
                                 map,
                                 key,
                                 expected,
-                                start,
-                                Deletion.field(all && !ended),
+                                prefix,
+                                Deletion.field(isAll),
                                 after,
                                 endedBefore),
                 output);

@@ -32,10 +32,6 @@ public sealed interface Write {
      * @throws IllegalArgumentException if the prefix is empty; use {@link #deleteAll}
      */
     static Write deletePrefix(String prefix) {
-        if (prefix.isEmpty()) {
-            throw new IllegalArgumentException(
-                    "the prefix is empty, so nothing was deleted; to delete every key, use deleteAll");
-        }
         return new DeletePrefix(prefix, 0);
     }
 
@@ -45,7 +41,7 @@ public sealed interface Write {
      * @since 0.11
      */
     static Write deleteAll() {
-        return new DeletePrefix("", 0);
+        return new DeletePrefix("", 0, true);
     }
 
     /** Sets a key's value and its lease ID, which is 0 for none. */
@@ -98,11 +94,22 @@ public sealed interface Write {
      * @param prefix the start of the keys to delete
      * @param limit 0 to delete all of them or be refused; otherwise the most keys to delete, from
      *     the first in order
+     * @param all true exactly if the prefix is empty, to confirm that every key is meant
      */
-    record DeletePrefix(String prefix, int limit) implements Write {
-        /** Refuses a negative limit. */
+    record DeletePrefix(String prefix, int limit, boolean all) implements Write {
+        /** Refuses an empty prefix. */
+        public DeletePrefix(String prefix, int limit) {
+            this(prefix, limit, false);
+        }
+
+        /** Refuses a negative limit, and an empty prefix without {@code all}. */
         public DeletePrefix {
-            Objects.requireNonNull(prefix, "prefix");
+            if (prefix.isEmpty() != all) {
+                throw new IllegalArgumentException(
+                        all
+                                ? "give either a prefix or all"
+                                : "the prefix is empty, so nothing was deleted; to delete every key, use deleteAll");
+            }
             if (limit < 0) {
                 throw new IllegalArgumentException("limit must not be negative, but is " + limit);
             }

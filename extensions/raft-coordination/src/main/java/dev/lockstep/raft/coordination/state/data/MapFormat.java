@@ -273,7 +273,8 @@ public final class MapFormat {
                         case EXPIRING_PUT ->
                                 new Write.Put(checkKey(key), readValue(in), in.readLong())
                                         .withTtl(Duration.ofMillis(in.readLong()));
-                        case DELETE_PREFIX -> new Write.DeletePrefix(key, in.readInt());
+                        case DELETE_PREFIX ->
+                                new Write.DeletePrefix(key, in.readInt(), key.isEmpty());
                         default -> throw new IllegalArgumentException("unknown kind of write");
                     });
         }
