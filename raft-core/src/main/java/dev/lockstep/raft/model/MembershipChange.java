@@ -135,10 +135,17 @@ public record MembershipChange(List<Step> steps, long expected) {
         }
 
         /**
-         * Makes the change conditional on the current {@link Configuration#index}. Default: {@link
-         * MembershipChange#ANY}.
+         * Makes the change conditional on the current {@link Configuration#index}.
+         *
+         * @throws IllegalArgumentException if the index is negative
          */
         public Builder expecting(long configurationIndex) {
+            if (configurationIndex < 0) {
+                throw new IllegalArgumentException(
+                        "configuration index must not be negative: "
+                                + configurationIndex
+                                + "; omit it for an unconditional change");
+            }
             expected = configurationIndex;
             return this;
         }

@@ -178,6 +178,10 @@ final class GroupOperations {
                                                                     + action)),
                             NodeId.of(required("node", step.node()))));
         }
+        if (Objects.equals(request.expectedIndex(), MembershipChange.ANY)) {
+            throw ApiException.badRequest(
+                    "expectedIndex must not be negative; omit it for an unconditional change");
+        }
         return new MembershipChange(
                 steps, Objects.requireNonNullElse(request.expectedIndex(), MembershipChange.ANY));
     }

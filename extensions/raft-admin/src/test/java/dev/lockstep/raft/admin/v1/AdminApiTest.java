@@ -200,6 +200,7 @@ class AdminApiTest {
                         "{'steps':[null]}",
                         "{'steps':[]}",
                         "{'steps':3}",
+                        "{'steps':[{'action':'REMOVE','node':'x'}],'expectedIndex':-1}",
                         "{'steps':[{'action':'X','node':'a'}]}")) {
             assertThat(post("a", "members", body))
                     .as(body)
