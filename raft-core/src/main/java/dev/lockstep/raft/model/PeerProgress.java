@@ -56,4 +56,17 @@ public record PeerProgress(
                     "next index (" + next + ") must be greater than match index (" + match + ")");
         }
     }
+
+    /**
+     * Returns whether the lag is outdated or a mere guess, because the peer is down, has lost its
+     * data or has yet to respond.
+     *
+     * @since 0.11
+     */
+    public boolean isLagUnknown() {
+        // A leader keeps the match index of a member that has lost its data, whose node reconnects
+        // but answers no probe. A member with a slow disk still answers heartbeats within a second.
+        boolean isSilent = silentNanos >= 1_000_000_000;
+        return !reachable || (stage == Stage.PROBING && (match == 0 || isSilent));
+    }
 }

@@ -183,17 +183,17 @@ class ClusterLifecycleTest {
         String away = leader().equals("n1") ? "n2" : "n1";
         nodes.remove(away).close();
         await().atMost(TIMEOUT).until(() -> call("n3", "SET", "k", "w").equals("+OK"));
-        String behind =
+        String unknown =
                 "\"node\" \""
                         + away
-                        + "\" \"match\" :\\d+ \"lag-entries\" :[1-9]\\d* \"lag-bytes\" :[1-9]\\d*"
-                        + " \"lag-millis\" :[1-9]";
+                        + "\" \"match\" :\\d+ \"lag-entries\" nil \"lag-bytes\" nil"
+                        + " \"lag-millis\" nil";
         await().atMost(TIMEOUT)
                 .untilAsserted(
                         () -> {
                             String leader = leader();
                             assertThat(leader).isNotEmpty();
-                            assertThat(call(leader, "RAFT.STATUS")).containsPattern(behind);
+                            assertThat(call(leader, "RAFT.STATUS")).containsPattern(unknown);
                         });
     }
 

@@ -88,12 +88,15 @@ final class RaftCommands {
         List<Reply> fields = new ArrayList<>();
         field(fields, "node", Reply.bulk(peer.replica().node().value()));
         field(fields, "match", Reply.of(peer.match()));
-        field(fields, "lag-entries", Reply.of(peer.lagEntries()));
-        boolean isCounted = peer.lagBytes() != PeerProgress.UNKNOWN;
-        field(fields, "lag-bytes", isCounted ? Reply.of(peer.lagBytes()) : Reply.nil());
-        field(fields, "lag-millis", Reply.of(peer.lagMillis()));
+        field(fields, "lag-entries", lag(peer, peer.lagEntries()));
+        field(fields, "lag-bytes", lag(peer, peer.lagBytes()));
+        field(fields, "lag-millis", lag(peer, peer.lagMillis()));
         field(fields, "in-flight-bytes", Reply.of(peer.inFlightBytes()));
         return new Reply.Array(fields);
+    }
+
+    private static Reply lag(PeerProgress peer, long value) {
+        return peer.isLagUnknown() || value == PeerProgress.UNKNOWN ? Reply.nil() : Reply.of(value);
     }
 
     private static Reply text(@Nullable Fault fault) {
@@ -154,7 +157,7 @@ final class RaftCommands {
                     case "demote" -> change.demote(node);
                     case "remove" -> change.remove(node);
                     case "replace" -> change.replace(node);
-                    case "at" -> change.expecting(index(args.integer(i + 1)));
+                    case "at" -> change.expecting(args.integer(i + 1));
                     default ->
                             throw new CommandException(
                                     "ERR syntax error: expected ADD, LEARNER, PROMOTE, "
@@ -166,17 +169,6 @@ final class RaftCommands {
         } catch (IllegalArgumentException e) {
             throw new CommandException("ERR " + e.getMessage());
         }
-    }
-
-    /**
-     * Refuses negative indexes, which could equal {@link MembershipChange#ANY} and make the change
-     * unconditional.
-     */
-    private static long index(long given) {
-        if (given < 0) {
-            throw new CommandException("ERR configuration index must not be negative: " + given);
-        }
-        return given;
     }
 
     private static Reply describe(Configuration configuration) {

@@ -26,7 +26,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Converts the host's status types to the API's. */
@@ -108,19 +107,9 @@ public final class Descriptions {
                 peer.match(),
                 peer.lagEntries(),
                 peer.lagMillis(),
-                isCaughtUp(peer) && !isLagUnknown(peer),
+                isCaughtUp(peer) && !peer.isLagUnknown(),
                 progress,
-                isLagUnknown(peer));
-    }
-
-    /**
-     * A leader keeps the match index of a member that has lost its data, whose node reconnects but
-     * answers no probe. A member with a slow disk still answers heartbeats.
-     */
-    static boolean isLagUnknown(PeerProgress peer) {
-        boolean isSilent = TimeUnit.NANOSECONDS.toMillis(peer.silentNanos()) >= MAX_DELAY_MILLIS;
-        return !peer.reachable()
-                || (peer.stage() == PeerProgress.Stage.PROBING && (peer.match() == 0 || isSilent));
+                peer.isLagUnknown());
     }
 
     static boolean isCaughtUp(PeerProgress peer) {

@@ -145,7 +145,7 @@ public final class NodeReporter {
                                 && configuration.membership().contains(peer.replica())) {
                             String node = peer.replica().node().toString();
                             lag.merge(node, peer.lagEntries(), Math::max);
-                            if (Descriptions.isLagUnknown(peer)) {
+                            if (peer.isLagUnknown()) {
                                 lagUnknown.add(node);
                             }
                         }
