@@ -103,8 +103,8 @@ no pod, so the image must stay. If no pod is ready, there is no quorum to lose, 
   {{- $from := .LOCKSTEP_TLS_MIGRATION | default (empty .LOCKSTEP_TLS_CERTIFICATE | ternary "none" "tls") }}
   {{- if not (has (sub (get $steps $to) (get $steps $from) | int) (list -1 0 1)) }}
     {{- fail (cat "Nodes with and without TLS refuse each other. Upgrade with security=partial and"
-          "tls.migration=dial-plaintext, then with dial-tls, and then without the migration. Roll out each upgrade to all"
-          "pods before the next; see \"Move to full security\" in deploy/README.md. Or:"
+          "tls.migration=dial-plaintext, then with dial-tls, and then without the migration and with security=full."
+          "Roll out each upgrade to all pods before the next. For all their values, see \"Move to full security\" in deploy/README.md. Or:"
           (include "lockstep.stopFirst" $)) }}
   {{- else if and (eq $from "tls") (eq $to "dial-tls") (not (has "tls" (default list $.Values.removedSecurity))) }}
     {{- fail "tls.migration opens the peer port to plaintext again. Remove it, or list tls in removedSecurity." }}
