@@ -89,8 +89,8 @@ final class RowCache {
         /** A larger row would evict dozens of others, and costs more to copy than to find. */
         private static final int MAX_RECORD_BYTES = RING_BYTES / 32;
 
-        /** A hit saves about as much as this many records cost. */
-        private static final int MAX_RECORDS_PER_HIT = 8;
+        /** A hit saves the cost of about 8 records, and a lap from empty has half the hits. */
+        private static final int MAX_RECORDS_PER_HIT = 16;
 
         private static final int PAUSED_CALLS_PER_RECORD = 8;
 

@@ -92,6 +92,24 @@ class RowCacheTest {
         }
     }
 
+    /** A lap that starts empty has only half the hits of the later ones. */
+    @Test
+    void nativeCacheThatFitsASixthOfTheRowsServesAboutASixthOfTheReads() {
+        RowCache rows = RowCache.in(Arena.ofAuto(), RowCache.MIN_BYTES);
+        SplittableRandom random = new SplittableRandom(1);
+        int hits = 0;
+        for (int read = 0; read < 50_000; read++) {
+            byte[] key = key(random.nextInt(6_400));
+            if (rows.get(1, key) != null) {
+                hits++;
+            } else {
+                rows.put(1, key, value(200, 1));
+            }
+        }
+
+        assertThat(hits).isGreaterThan(7_500);
+    }
+
     @Test
     void valueThatIsTooLargeRemovesItsRow() {
         long owner = cache.newOwner();
