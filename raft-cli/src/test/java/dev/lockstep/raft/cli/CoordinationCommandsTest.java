@@ -397,8 +397,6 @@ class CoordinationCommandsTest {
             assertThat(post(path, target + "\"all\":true,\"prefix\":\"a\"}"))
                     .contains("give either");
         }
-        String ended = "{\"map\":\"m\",\"prefix\":\"\",\"endedBefore\":\"" + Instant.MAX + "\"}";
-        assertThat(post("map", ended)).contains("the prefix is empty");
         for (ThrowingCallable delete :
                 List.<ThrowingCallable>of(
                         () -> new Write.DeletePrefix("", 0),

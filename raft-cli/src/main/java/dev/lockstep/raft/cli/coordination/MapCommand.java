@@ -184,9 +184,13 @@ public final class MapCommand {
             @Option(names = "--yes", description = "Do not ask for confirmation.") boolean yes,
             @Mixin CoordinationGroup.Selection selection)
             throws IOException {
-        boolean isAll = all || (ended && key == null && prefix == null);
+        boolean isEndedOnly = ended && key == null && prefix == null;
         Deletion.requireOne(
-                key, prefix, isAll, "give either a KEY or --prefix, or --all or --ended alone");
+                key,
+                prefix,
+                all || isEndedOnly,
+                "give either a KEY or --prefix, or --all or --ended alone");
+        String start = isEndedOnly ? "" : prefix;
         if (revision != null && key == null) {
             throw new CommandException(Exit.USAGE, "--revision needs a KEY");
         }
@@ -213,8 +217,8 @@ public final class MapCommand {
                                 map,
                                 key,
                                 expected,
-                                prefix,
-                                Deletion.field(isAll),
+                                start,
+                                Deletion.field(all && !ended),
                                 after,
                                 endedBefore),
                 output);
