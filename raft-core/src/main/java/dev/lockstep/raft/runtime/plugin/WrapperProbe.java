@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * counts as wrapped if a field holds it: unlike a typed one, it overrides only what it needs.
  */
 public final class WrapperProbe {
+    private static final String NOT_WRAPPED =
+            ". If it only refers to that state machine, hold it through a Supplier";
+
     private static final Payload QUERY = Payload.of("does this query reach a typed state machine?");
     private static final ThreadLocal<@Nullable StateMachine> REACHED = new ThreadLocal<>();
 
@@ -91,7 +94,8 @@ public final class WrapperProbe {
             throw new IllegalArgumentException(
                     wrapping
                             + ", whose store would not be opened or committed. Extend"
-                            + " ForwardingStateMachine, and implement DurableStateMachine");
+                            + " ForwardingStateMachine, and implement DurableStateMachine"
+                            + NOT_WRAPPED);
         }
         List<Method> shared = inheritedBy(inner);
         List<String> hidden =
@@ -106,7 +110,8 @@ public final class WrapperProbe {
                             + " without forwarding "
                             + hidden
                             + ", so events, timers or checks would be dropped. Extend"
-                            + " ForwardingStateMachine, or override those methods");
+                            + " ForwardingStateMachine, or override those methods"
+                            + NOT_WRAPPED);
         }
     }
 

@@ -19,6 +19,7 @@ import dev.lockstep.raft.spi.StateMachine;
 import java.io.DataInputStream;
 import java.lang.reflect.Proxy;
 import java.util.OptionalLong;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 class WrapperProbeTest {
@@ -151,7 +152,17 @@ class WrapperProbeTest {
                 Proxy.newProxyInstance(
                         type.getClassLoader(), new Class<?>[] {type}, (_, _, _) -> null);
         assertThatThrownBy(() -> WrapperProbe.check(new Given((StateMachine) store)))
-                .hasMessageContaining("implement DurableStateMachine");
+                .hasMessageContainingAll("implement DurableStateMachine", "Supplier");
+
+        Supplier<Object> neighbor = () -> store;
+        StateMachine referring =
+                new Plain() {
+                    @Override
+                    public String toString() {
+                        return "beside " + neighbor;
+                    }
+                };
+        assertThatCode(() -> WrapperProbe.check(referring)).doesNotThrowAnyException();
     }
 
     @Test
