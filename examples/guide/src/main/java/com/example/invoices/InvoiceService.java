@@ -20,7 +20,8 @@ class InvoiceService {
     @Transactional
     public long nextNumber(String shop) {
         Numbering numbering = numberings.findById(shop).orElseThrow();
-        entities.refresh(numbering); // only needed if the request has loaded it before
+        entities.flush(); // these two are only needed if the request has loaded it before
+        entities.refresh(numbering);
         return ++numbering.issued;
     }
 }

@@ -73,6 +73,13 @@ class InvoiceInstance {
                 status -> readsFirst ? issue() : Long.toString(invoices.nextNumber("shop")));
     }
 
+    @PostMapping("/twice")
+    String twice() {
+        TransactionTemplate transaction = new TransactionTemplate(transactions);
+        transaction.setIsolationLevelName("ISOLATION_READ_COMMITTED");
+        return transaction.execute(_ -> issue() + "," + issue());
+    }
+
     @ExceptionHandler
     ResponseEntity<String> failed(RuntimeException e) {
         return ResponseEntity.internalServerError().body(e.toString());

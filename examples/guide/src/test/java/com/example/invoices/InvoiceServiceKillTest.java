@@ -20,6 +20,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -77,6 +78,7 @@ class InvoiceServiceKillTest {
             instance.awaitStart();
         }
         issue(instances, "/issue", 50);
+        issue(instances, "/twice", 2);
         issue(instances, "/in-transaction/READ_COMMITTED/true", 5);
         issue(instances, "/in-transaction/REPEATABLE_READ/false", 5);
         assertThat(instances.get(0).post("/in-transaction/REPEATABLE_READ/true").join().body())
@@ -115,7 +117,7 @@ class InvoiceServiceKillTest {
                 answer = servers.get(0).post(path).join();
             }
             assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
-            numbers.add(Long.valueOf(answer.body()));
+            Stream.of(answer.body().split(",")).map(Long::valueOf).forEach(numbers::add);
         }
     }
 
