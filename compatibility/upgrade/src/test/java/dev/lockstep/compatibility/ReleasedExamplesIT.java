@@ -85,6 +85,7 @@ class ReleasedExamplesIT {
         example(name).test("slow & !long").requireSuccess();
     }
 
+    @Tag("extended")
     @Test
     void everyPatchIsNeeded() throws Exception {
         for (Path patch : patches) {

@@ -41,6 +41,7 @@ class SqlCounterTest {
 
     @Test
     @Tag("slow")
+    @Tag("extended")
     void killedProcessKeepsEachAcknowledgedCommandOnce() throws IOException {
         Kills.assertSurvived(CounterWriter.class, root);
     }

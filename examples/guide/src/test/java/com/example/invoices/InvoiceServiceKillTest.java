@@ -22,12 +22,11 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
@@ -43,9 +42,18 @@ class InvoiceServiceKillTest {
 
     @TempDir Path directory;
 
-    @ParameterizedTest
-    @ValueSource(strings = {"postgresql", "mariadb"})
-    void everyInvoiceHasItsOwnNumber(String kind) throws Exception {
+    @Test
+    void everyInvoiceHasItsOwnNumberOnPostgresql() throws Exception {
+        assertDistinctNumbers("postgresql");
+    }
+
+    @Test
+    @Tag("extended")
+    void everyInvoiceHasItsOwnNumberOnMariaDb() throws Exception {
+        assertDistinctNumbers("mariadb");
+    }
+
+    private void assertDistinctNumbers(String kind) throws Exception {
         try (HeldPorts ports = new HeldPorts()) {
             String peers = String.join(",", ports.next("n1"), ports.next("n2"), ports.next("n3"));
             int port = Integer.parseInt(ports.next("database").replaceAll(".*:", ""));

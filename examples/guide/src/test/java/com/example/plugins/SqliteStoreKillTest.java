@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
+@Tag("extended")
 class SqliteStoreKillTest {
     private static final class Sum implements StateMachine {
         private long sum;
