@@ -46,7 +46,7 @@ final class Batch implements RowSource {
     private byte @Nullable [] lastValue;
 
     /** Mirrors committed rows, so this batch must be its database's only writer. */
-    private final RowCache rowCache;
+    private final @Nullable RowCache rowCache;
 
     private final long cacheOwner;
 
@@ -58,7 +58,7 @@ final class Batch implements RowSource {
         this.prefetcher = new Prefetcher(database::load, settings.memory().limitBytes() / 8);
         this.hashesRows = settings.hashesRows();
         this.rowCache = settings.memory().rowCache();
-        this.cacheOwner = rowCache.newOwner();
+        this.cacheOwner = rowCache == null ? 0 : rowCache.newOwner();
         this.hash = hashesRows ? database.hash().orElseGet(() -> RowHash.ofAll(stored)) : 0;
     }
 
@@ -81,17 +81,17 @@ final class Batch implements RowSource {
     @Override
     public byte @Nullable [] get(byte[] key) {
         if (!Arrays.equals(key, lastKey)) {
-            lastValue = getThroughCache(key);
+            lastValue = rowCache == null ? prefetcher.read(stored, key) : getThrough(rowCache, key);
             lastKey = key;
         }
         return lastValue;
     }
 
-    private byte @Nullable [] getThroughCache(byte[] key) {
-        byte[] value = rowCache.get(cacheOwner, key);
+    private byte @Nullable [] getThrough(RowCache cache, byte[] key) {
+        byte[] value = cache.get(cacheOwner, key);
         if (value == null) {
             value = prefetcher.read(stored, key);
-            rowCache.put(cacheOwner, key, value);
+            cache.put(cacheOwner, key, value);
         } else {
             prefetcher.recordHit();
         }
@@ -103,12 +103,13 @@ final class Batch implements RowSource {
         if (prefetcher.isWorthwhile()) {
             ExpectedRows rows = new ExpectedRows();
             namer.accept(rows);
-            prefetcher.start(rows.keys.stream().filter(key -> !isInMemory(key)).toList());
+            prefetcher.start(rows.keys.stream().filter(key -> !isOnHeap(key)).toList());
         }
     }
 
-    private boolean isInMemory(byte[] key) {
-        return changes.containsKey(key) || rowCache.get(cacheOwner, key) != null;
+    private boolean isOnHeap(byte[] key) {
+        return changes.containsKey(key)
+                || (rowCache != null && rowCache.get(cacheOwner, key) != null);
     }
 
     @Override
@@ -231,7 +232,11 @@ final class Batch implements RowSource {
         if (checked != null) {
             checked.onCommit(changes);
         }
-        changes.forEach((key, value) -> rowCache.put(cacheOwner, key, value.orElse(null)));
+        if (rowCache != null) {
+            for (var change : changes.entrySet()) {
+                rowCache.put(cacheOwner, change.getKey(), change.getValue().orElse(null));
+            }
+        }
         deletedRows.onCommit(changes);
         changes.clear();
         pendingBytes = 0;

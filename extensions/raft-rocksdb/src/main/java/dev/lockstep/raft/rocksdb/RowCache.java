@@ -1,19 +1,15 @@
 package dev.lockstep.raft.rocksdb;
 
-import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
-import java.nio.LongBuffer;
 import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bounded hash table of rows, which any number of databases share. Thread-safe.
+ * A bounded hash table of rows on the heap, which any number of databases share. Thread-safe.
  *
  * <p>A lookup in RocksDB takes dozens of cache misses even if all blocks are in memory, and this
- * one takes about three. The rows are kept in a few large buffers, because a map with an object for
+ * one takes about three. The rows are kept in a few large arrays, because a map with an object for
  * each would double their size and keep the garbage collector copying them.
  */
 final class RowCache {
@@ -22,21 +18,9 @@ final class RowCache {
     private final Segment[] segments;
     private final AtomicLong owners = new AtomicLong();
 
-    private RowCache(long bytes, IntFunction<ByteBuffer> allocator, boolean mayPause) {
+    RowCache(long bytes) {
         segments = new Segment[Math.toIntExact(bytes / Segment.BYTES)];
-        Arrays.setAll(segments, unused -> new Segment(allocator.apply(Segment.BYTES), mayPause));
-    }
-
-    static RowCache onHeap(long bytes) {
-        return new RowCache(bytes, ByteBuffer::allocate, false);
-    }
-
-    /**
-     * Creates a cache in native memory, which must not be used once the arena is closed. It pauses
-     * while its rows are hardly read again, because filling it would only slow such a store.
-     */
-    static RowCache in(Arena arena, long bytes) {
-        return new RowCache(bytes, size -> arena.allocate(size, Long.BYTES).asByteBuffer(), true);
+        Arrays.setAll(segments, unused -> new Segment());
     }
 
     /** Returns an owner that has no rows yet. The rows of an abandoned one are evicted in time. */
@@ -89,83 +73,40 @@ final class RowCache {
         /** A larger row would evict dozens of others, and costs more to copy than to find. */
         private static final int MAX_RECORD_BYTES = RING_BYTES / 32;
 
-        /** A hit saves the cost of about 8 records, and a lap from empty has half the hits. */
-        private static final int MAX_RECORDS_PER_HIT = 16;
-
-        private static final int PAUSED_CALLS_PER_RECORD = 8;
-
         private static final int KEY_LENGTH = Long.BYTES;
         private static final int VALUE_LENGTH = KEY_LENGTH + Character.BYTES;
         private static final int KEY = VALUE_LENGTH + Character.BYTES;
 
-        private final LongBuffer index;
-        private final ByteBuffer ring;
-        private final boolean mayPause;
+        private final long[] index = new long[SLOTS];
+        private final ByteBuffer ring = ByteBuffer.allocate(RING_BYTES);
 
         /** The position of the next record. Starts so that an empty slot counts as overwritten. */
         private long end = 2L * RING_BYTES;
 
-        // The current lap of the ring.
-        private long lapStart = end;
-        private long records;
-        private long hits;
-
-        /** The calls that are left to ignore. The segment is empty meanwhile. */
-        private long pausedCalls;
-
-        Segment(ByteBuffer zeros, boolean mayPause) {
-            this.mayPause = mayPause;
-            ring = zeros.slice(0, RING_BYTES);
-            index = zeros.position(RING_BYTES).order(ByteOrder.nativeOrder()).asLongBuffer();
-        }
-
         synchronized byte @Nullable [] get(long hash, long owner, byte[] key) {
-            int slot = isPaused() ? -1 : find(hash, owner, key);
+            int slot = find(hash, owner, key);
             if (slot < 0) {
                 return null;
             }
-            hits++;
-            int record = offset(index.get(slot));
-            byte[] value = new byte[ring.getChar(record + VALUE_LENGTH)];
-            ring.get(record + KEY + key.length, value);
-            return value;
+            int record = offset(index[slot]);
+            int value = record + KEY + key.length;
+            return Arrays.copyOfRange(
+                    ring.array(), value, value + ring.getChar(record + VALUE_LENGTH));
         }
 
         synchronized void put(long hash, long owner, byte[] key, byte @Nullable [] value) {
-            if (isPaused()) {
-                return;
-            }
             int slot = find(hash, owner, key);
             if (slot >= 0) {
-                int record = offset(index.get(slot));
+                int record = offset(index[slot]);
                 if (value != null && value.length <= ring.getChar(record + VALUE_LENGTH)) {
                     writeValue(record, key, value);
                     return;
                 }
-                index.put(slot, 0);
+                index[slot] = 0;
             }
             if (value != null && (long) KEY + key.length + value.length <= MAX_RECORD_BYTES) {
-                index.put(oldestSlot(hash), append(owner, key, value) << Byte.SIZE | (hash & 0xff));
-                records++;
-                if (end - lapStart >= RING_BYTES) {
-                    endLap();
-                }
+                index[oldestSlot(hash)] = append(owner, key, value) << Byte.SIZE | (hash & 0xff);
             }
-        }
-
-        /** Counts a call towards the end of a pause. */
-        private boolean isPaused() {
-            return pausedCalls > 0 && pausedCalls-- > 0;
-        }
-
-        private void endLap() {
-            if (mayPause && hits * MAX_RECORDS_PER_HIT < records) {
-                pausedCalls = records * PAUSED_CALLS_PER_RECORD;
-                end += RING_BYTES; // forgets the rows, whose updates the pause will miss
-            }
-            lapStart = end;
-            records = 0;
-            hits = 0;
         }
 
         private long append(long owner, byte[] key, byte[] value) {
@@ -188,7 +129,7 @@ final class RowCache {
         private int find(long hash, long owner, byte[] key) {
             int bucket = bucket(hash);
             for (int slot = bucket; slot < bucket + BUCKET_SLOTS; slot++) {
-                long entry = index.get(slot);
+                long entry = index[slot];
                 if ((byte) entry == (byte) hash
                         && entry >>> Byte.SIZE >= end - RING_BYTES
                         && holds(offset(entry), owner, key)) {
@@ -199,16 +140,17 @@ final class RowCache {
         }
 
         private boolean holds(int record, long owner, byte[] key) {
+            int start = record + KEY;
+            int keyEnd = start + ring.getChar(record + KEY_LENGTH);
             return ring.getLong(record) == owner
-                    && ring.slice(record + KEY, ring.getChar(record + KEY_LENGTH))
-                            .equals(ByteBuffer.wrap(key));
+                    && Arrays.equals(ring.array(), start, keyEnd, key, 0, key.length);
         }
 
         private int oldestSlot(long hash) {
             int bucket = bucket(hash);
             int oldest = bucket;
             for (int slot = bucket + 1; slot < bucket + BUCKET_SLOTS; slot++) {
-                oldest = index.get(slot) < index.get(oldest) ? slot : oldest;
+                oldest = index[slot] < index[oldest] ? slot : oldest;
             }
             return oldest;
         }

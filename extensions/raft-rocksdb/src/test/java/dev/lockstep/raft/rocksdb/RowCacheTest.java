@@ -3,11 +3,9 @@ package dev.lockstep.raft.rocksdb;
 import static dev.lockstep.raft.rocksdb.ScriptedMachine.TEXT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
-import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import dev.lockstep.raft.model.Payload;
 import java.io.IOException;
-import java.lang.foreign.Arena;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -19,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RowCacheTest {
-    private final RowCache cache = RowCache.onHeap(2 * RowCache.MIN_BYTES);
+    private final RowCache cache = new RowCache(2 * RowCache.MIN_BYTES);
     private final RocksMemory memory = RocksMemory.shared().withRowCache(RowCache.MIN_BYTES);
 
     @TempDir Path root;
@@ -59,55 +57,6 @@ class RowCacheTest {
 
         assertThat(IntStream.range(0, 17_000)).allMatch(i -> cache.get(owner, key(i)) == null);
         assertThat(IntStream.range(19_000, 20_000)).allMatch(i -> cache.get(owner, key(i)) != null);
-    }
-
-    @Test
-    void nativeCachePausesWithoutHitsAndResumesWithoutStaleRows() {
-        RowCache rows = RowCache.in(Arena.ofAuto(), RowCache.MIN_BYTES);
-        int written = 0;
-        for (; written < 1_100; written++) { // a little more than one lap
-            rows.put(1, key(written), value(200, 1));
-        }
-        assertThat(rows.get(1, key(written - 1))).isNull();
-
-        for (int i = 0; i < written; i++) {
-            rows.put(1, key(i), value(200, 2));
-        }
-        for (int call = 0; call < 8 * written; call++) {
-            rows.put(1, key(written), value(200, 3));
-        }
-
-        assertThat(rows.get(1, key(written))).isEqualTo(value(200, 3));
-        assertThat(IntStream.range(0, written)).allMatch(i -> rows.get(1, key(i)) == null);
-    }
-
-    @Test
-    void nativeCacheKeepsRunningWhileSomeRowsAreReadAgain() {
-        RowCache rows = RowCache.in(Arena.ofAuto(), RowCache.MIN_BYTES);
-        for (int i = 0; i < 10_000; i++) {
-            rows.put(1, key(i), value(200, i));
-            if (i % 4 == 0) {
-                assertThat(rows.get(1, key(i))).isEqualTo(value(200, i));
-            }
-        }
-    }
-
-    /** A lap that starts empty has only half the hits of the later ones. */
-    @Test
-    void nativeCacheThatFitsASixthOfTheRowsServesAboutASixthOfTheReads() {
-        RowCache rows = RowCache.in(Arena.ofAuto(), RowCache.MIN_BYTES);
-        SplittableRandom random = new SplittableRandom(1);
-        int hits = 0;
-        for (int read = 0; read < 50_000; read++) {
-            byte[] key = key(random.nextInt(6_400));
-            if (rows.get(1, key) != null) {
-                hits++;
-            } else {
-                rows.put(1, key, value(200, 1));
-            }
-        }
-
-        assertThat(hits).isGreaterThan(7_500);
     }
 
     @Test
@@ -209,22 +158,6 @@ class RowCacheTest {
 
             one.clear();
             one.run(tx -> assertThat(tx.get(TEXT, "early")).isNull());
-        }
-    }
-
-    @Test
-    void defaultCacheIsPartOfTheBudgetAndIsFreedWithTheLastStore() throws IOException {
-        RocksMemory budget = RocksMemory.ofBytes(64 << 20);
-        for (int run = 0; run < 2; run++) {
-            RowCache rows;
-            try (var machine = new ScriptedMachine(root, budget)) {
-                machine.open();
-                machine.store("row", run);
-                rows = budget.rowCache();
-                assertThat(rows.get(1, TEXT.encodeKey("row"))).isEqualTo(TEXT.encodeValue("row"));
-                assertThat(budget.usedBytes()).isBetween(8L << 20, 10L << 20);
-            }
-            assertThatIllegalStateException().isThrownBy(() -> rows.get(1, key(0)));
         }
     }
 
