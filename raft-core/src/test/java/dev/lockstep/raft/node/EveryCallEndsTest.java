@@ -300,10 +300,12 @@ class EveryCallEndsTest {
     @Tag("slow")
     void callsEndOnAnOverloadedReplica() throws Exception {
         RaftHost host = cluster.startAlone("n1");
+        CountDownLatch hangs = new CountDownLatch(1);
         SumMachine hanging =
                 new SumMachine() {
                     @Override
                     public Payload apply(Command command) {
+                        hangs.countDown();
                         try {
                             free.await();
                         } catch (InterruptedException e) {
@@ -317,6 +319,7 @@ class EveryCallEndsTest {
         for (int i = 0; i < 100; i++) {
             calls.put("proposal " + i, group.propose(Payload.of(1)));
         }
+        hangs.await(); // a backup that catches up before then waits for a snapshot, with no timeout
         callAll(host, group);
         callAll(RaftSession.class, session);
         endAll();
