@@ -7,7 +7,7 @@
     <parent>
         <groupId>dev.lockstep</groupId>
         <artifactId>lockstep-parent</artifactId>
-        <version>0.11.0</version>
+        <version>0.12.0-SNAPSHOT</version>
     </parent>
 
     <artifactId>project-checks</artifactId>

@@ -7,7 +7,7 @@
     <!-- No parent, so that importing this BOM manages only Lockstep's artifacts. -->
     <groupId>dev.lockstep</groupId>
     <artifactId>lockstep-bom</artifactId>
-    <version>0.11.0</version>
+    <version>0.12.0-SNAPSHOT</version>
     <packaging>pom</packaging>
 
     <name>Lockstep BOM</name>

@@ -60,7 +60,7 @@ public final class RaftHost extends HostOperations implements AutoCloseable {
     public static String libraryVersion() {
         // Not from the manifest, which the module path ignores and a shaded jar replaces.
         // LibraryVersionTest compares this with the build's version.
-        return "0.11.0";
+        return "0.12.0-SNAPSHOT";
     }
 
     /**
