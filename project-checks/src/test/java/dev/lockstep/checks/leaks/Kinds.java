@@ -45,7 +45,7 @@ import dev.lockstep.raft.spi.MemoryUse;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.spi.Transport;
-import dev.lockstep.raft.storage.Disk;
+import dev.lockstep.raft.storage.disk.Disk;
 import dev.lockstep.raft.storage.tools.Replay;
 import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;

@@ -15,6 +15,7 @@ import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.ReplicaWrite;
 import dev.lockstep.raft.spi.SnapshotReader;
 import dev.lockstep.raft.spi.SnapshotSection;
+import dev.lockstep.raft.storage.disk.Disk;
 import dev.lockstep.raft.storage.snapshot.SnapshotName;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;

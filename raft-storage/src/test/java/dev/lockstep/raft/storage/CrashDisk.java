@@ -3,6 +3,7 @@ package dev.lockstep.raft.storage;
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.storage.disk.Disk;
 import java.io.Closeable;
 import java.io.FileNotFoundException;
 import java.io.IOException;

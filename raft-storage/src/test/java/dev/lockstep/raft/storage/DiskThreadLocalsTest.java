@@ -5,6 +5,7 @@ import static dev.lockstep.raft.storage.Samples.NODE;
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.storage.disk.Disk;
 import dev.lockstep.raft.storage.io.FileSystemDisk;
 import dev.lockstep.raft.storage.io.IoExecutors;
 import java.io.IOException;
@@ -33,7 +34,7 @@ class DiskThreadLocalsTest {
 
     @Test
     void whileTheLogOpens(@TempDir Path log, @TempDir Path snapshots) throws IOException {
-        Disk volume = TestDisks.exported(FileSystemDisk.in(snapshots));
+        Disk volume = FileSystemDisk.in(snapshots);
         DelegatingDisk observed =
                 () -> {
                     seen.complete(TENANT.get());

@@ -1,7 +1,5 @@
 package dev.lockstep.raft.storage;
 
-import static dev.lockstep.raft.storage.DiskAdapters.internal;
-
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.storage.format.BatchDirectory;
 import dev.lockstep.raft.storage.format.BatchHeader;
@@ -32,8 +30,7 @@ public final class HandmadeLog {
     private int next = 1;
 
     public HandmadeLog() throws IOException {
-        IdentityFile.write(
-                internal(disk), new HostIdentity(Samples.CLUSTER, Samples.NODE, host, 1, 5));
+        IdentityFile.write(disk, new HostIdentity(Samples.CLUSTER, Samples.NODE, host, 1, 5));
         segment(1);
     }
 
@@ -58,7 +55,7 @@ public final class HandmadeLog {
         blank.first(BLOCKS).get(bytes);
         String name = FileNames.segment(sequence);
         disk.put(name, bytes);
-        segment = new Segment(header, internal(disk.open(name)));
+        segment = new Segment(header, disk.open(name));
         next = 1;
         return this;
     }

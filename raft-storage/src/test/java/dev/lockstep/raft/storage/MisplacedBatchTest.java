@@ -1,6 +1,5 @@
 package dev.lockstep.raft.storage;
 
-import static dev.lockstep.raft.storage.DiskAdapters.internal;
 import static dev.lockstep.raft.storage.Samples.GROUP;
 import static dev.lockstep.raft.storage.Samples.entries;
 import static dev.lockstep.raft.storage.Samples.entry;
@@ -11,6 +10,7 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.storage.StoredDamage.LostRecord;
+import dev.lockstep.raft.storage.disk.Disk;
 import dev.lockstep.raft.storage.format.BatchHeader;
 import dev.lockstep.raft.storage.format.BatchLocation;
 import dev.lockstep.raft.storage.format.Blocks;
@@ -56,7 +56,7 @@ class MisplacedBatchTest {
             store.append(entries(GROUP, entry(3, 1, 700)));
             store.sync();
         }
-        segment = Segment.open(internal(disk), 1, host);
+        segment = Segment.open(disk, 1, host);
         bytes = disk.bytes(FIRST);
         walk();
         assertThat(heard.damages).isEmpty();

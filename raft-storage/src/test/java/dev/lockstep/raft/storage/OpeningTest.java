@@ -1,6 +1,5 @@
 package dev.lockstep.raft.storage;
 
-import static dev.lockstep.raft.storage.DiskAdapters.internal;
 import static dev.lockstep.raft.storage.Samples.CLUSTER;
 import static dev.lockstep.raft.storage.Samples.GROUP;
 import static dev.lockstep.raft.storage.Samples.NODE;
@@ -22,6 +21,7 @@ import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.ReplicaWrite;
+import dev.lockstep.raft.storage.disk.Disk;
 import dev.lockstep.raft.storage.format.Blocks;
 import dev.lockstep.raft.storage.io.FileNames;
 import dev.lockstep.raft.storage.meta.AtomicFile;
@@ -364,8 +364,7 @@ class OpeningTest {
         }
         fillThreeSegments();
         IdentityFile.write(
-                internal(disk),
-                new HostIdentity(first.cluster(), first.node(), first.incarnation(), 0, 0));
+                disk, new HostIdentity(first.cluster(), first.node(), first.incarnation(), 0, 0));
         assertRefused(Fault.Code.LOG_CORRUPT, FileNames.IDENTITY, this::open);
     }
 

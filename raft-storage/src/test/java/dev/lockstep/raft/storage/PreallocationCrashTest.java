@@ -6,6 +6,7 @@ import static dev.lockstep.raft.storage.Samples.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.storage.disk.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.storage;
 
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.storage.disk.Disk;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

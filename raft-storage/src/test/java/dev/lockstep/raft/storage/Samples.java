@@ -18,6 +18,7 @@ import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.ReplicaWrite;
 import dev.lockstep.raft.spi.SnapshotSection;
 import dev.lockstep.raft.spi.SnapshotStore;
+import dev.lockstep.raft.storage.disk.Disk;
 import dev.lockstep.raft.storage.index.EntryIndex;
 import dev.lockstep.raft.storage.index.LiveBytes;
 import dev.lockstep.raft.storage.index.ReplicaLog;

@@ -1,6 +1,5 @@
 package dev.lockstep.raft.storage;
 
-import static dev.lockstep.raft.storage.DiskAdapters.internal;
 import static dev.lockstep.raft.storage.Samples.CLUSTER;
 import static dev.lockstep.raft.storage.Samples.GROUP;
 import static dev.lockstep.raft.storage.Samples.NODE;
@@ -15,6 +14,7 @@ import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.ReplicaWrite;
 import dev.lockstep.raft.storage.CrashDisk.Survival;
+import dev.lockstep.raft.storage.disk.Disk;
 import dev.lockstep.raft.storage.volume.SnapshotMover;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -76,7 +76,7 @@ class SnapshotVolumeTest {
     }
 
     private SnapshotMover mover(Disk present) throws IOException {
-        return new SnapshotMover(internal(log), location -> internal(present), random);
+        return new SnapshotMover(log, location -> present, random);
     }
 
     @Test
@@ -269,9 +269,8 @@ class SnapshotVolumeTest {
 
     /** The first disk is the log, and the others are volumes named by their index. */
     private void moveAmong(List<CrashDisk> disks, int target) throws IOException {
-        SnapshotMover.Volumes volumes =
-                name -> internal(new Named(disks.get(Integer.parseInt(name)), name));
-        new SnapshotMover(internal(disks.get(0)), volumes, random)
+        SnapshotMover.Volumes volumes = name -> new Named(disks.get(Integer.parseInt(name)), name);
+        new SnapshotMover(disks.get(0), volumes, random)
                 .moveTo(volumes.at(String.valueOf(target)), false);
     }
 
@@ -287,7 +286,7 @@ class SnapshotVolumeTest {
         if (back) {
             mover(volume).moveBack(false);
         } else {
-            mover(volume).moveTo(internal(volume), false);
+            mover(volume).moveTo(volume, false);
         }
     }
 
@@ -297,7 +296,7 @@ class SnapshotVolumeTest {
         CrashDisk before = log.copy();
         CrashDisk second = new CrashDisk();
         move(false);
-        mover(volume).moveTo(internal(second), false);
+        mover(volume).moveTo(second, false);
         mover(second).moveBack(false);
         assertThat(log.list()).isEqualTo(before.list());
         log.list().forEach(name -> assertThat(log.bytes(name)).isEqualTo(before.bytes(name)));
@@ -314,14 +313,11 @@ class SnapshotVolumeTest {
             id = store.replica(GROUP).id();
         }
         CrashDisk fresh = new CrashDisk();
-        assertThatThrownBy(() -> mover(volume).moveTo(internal(fresh), true))
+        assertThatThrownBy(() -> mover(volume).moveTo(fresh, true))
                 .hasMessageContaining("not lost");
-        assertThatThrownBy(
-                        () ->
-                                new SnapshotMover(internal(oldLog), at -> internal(volume), random)
-                                        .moveBack(true))
+        assertThatThrownBy(() -> new SnapshotMover(oldLog, at -> volume, random).moveBack(true))
                 .hasMessageContaining("older copy of the log");
-        mover(fresh).moveTo(internal(fresh), true);
+        mover(fresh).moveTo(fresh, true);
         try (LogStore store = open(log, fresh)) {
             assertThat(store.replica(GROUP).id()).isEqualTo(id);
             assertThat(store.replica(GROUP).snapshot()).isNull();

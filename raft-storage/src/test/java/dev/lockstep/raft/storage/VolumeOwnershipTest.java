@@ -1,6 +1,5 @@
 package dev.lockstep.raft.storage;
 
-import static dev.lockstep.raft.storage.DiskAdapters.exported;
 import static dev.lockstep.raft.storage.Samples.CLUSTER;
 import static dev.lockstep.raft.storage.Samples.GROUP;
 import static dev.lockstep.raft.storage.Samples.NODE;
@@ -76,7 +75,7 @@ class VolumeOwnershipTest {
     private void assertMoveGivesACopyItsOwnSnapshots() throws IOException {
         Path back = copy(data, "back");
         StorageInspection.moveSnapshots(back, null, false);
-        assertThat(StorageInspection.snapshots(exported(FileSystemDisk.at(back)))).hasSize(1);
+        assertThat(StorageInspection.snapshots(FileSystemDisk.at(back))).hasSize(1);
         Path moved = copy(data, "moved");
         StorageInspection.moveSnapshots(moved, root.resolve("second"), false);
         assertHasState(moved, root.resolve("second"));

@@ -1,10 +1,9 @@
 package dev.lockstep.raft.storage;
 
-import static dev.lockstep.raft.storage.DiskAdapters.internal;
-
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.storage.disk.Disk;
 import dev.lockstep.raft.storage.meta.IdentityFile;
 import dev.lockstep.raft.testkit.fuzz.Fuzz;
 import dev.lockstep.raft.testkit.fuzz.MemoryDisk;
@@ -44,7 +43,7 @@ public final class IdentityFuzz {
         byte[] bytes = new byte[200];
         try {
             IdentityFile.write(
-                    internal(disk),
+                    disk,
                     new HostIdentity(
                             new ClusterId("cluster"), NodeId.of("n1"), new UUID(1, 2), 3, 4));
             ByteBuffer read = ByteBuffer.wrap(bytes);

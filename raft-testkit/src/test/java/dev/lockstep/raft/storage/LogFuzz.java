@@ -1,7 +1,5 @@
 package dev.lockstep.raft.storage;
 
-import static dev.lockstep.raft.storage.DiskAdapters.internal;
-
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.GroupId;
@@ -12,6 +10,7 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.storage.disk.Disk;
 import dev.lockstep.raft.storage.format.BatchHeader;
 import dev.lockstep.raft.storage.format.BatchLocation;
 import dev.lockstep.raft.storage.format.Blocks;
@@ -65,7 +64,7 @@ public final class LogFuzz {
                 input.length,
                 FIXED_BYTES,
                 () -> {
-                    IdentityFile.write(internal(disk), new HostIdentity(CLUSTER, NODE, HOST, 1, 7));
+                    IdentityFile.write(disk, new HostIdentity(CLUSTER, NODE, HOST, 1, 7));
                     StorageInspection.walk(disk, HOST, new Reading());
                     open(disk);
                     try {

@@ -1,10 +1,9 @@
 package dev.lockstep.raft.storage;
 
-import static dev.lockstep.raft.storage.DiskAdapters.internal;
-
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.storage.disk.Disk;
 import dev.lockstep.raft.storage.meta.PeerTable;
 import dev.lockstep.raft.storage.meta.PeersFile;
 import dev.lockstep.raft.testkit.fuzz.Fuzz;
@@ -32,9 +31,9 @@ public final class PeersFuzz {
                 file.length,
                 128 << 10,
                 () -> {
-                    PeerTable table = PeersFile.read(internal(disk), CLUSTER);
+                    PeerTable table = PeersFile.read(disk, CLUSTER);
                     MemoryDisk again = new MemoryDisk();
-                    PeersFile.write(internal(again), table);
+                    PeersFile.write(again, table);
                     if (!Arrays.equals(file, bytes(again))) {
                         throw new AssertionError(table + " is written as other bytes");
                     }
@@ -49,7 +48,7 @@ public final class PeersFuzz {
                         .with(start("a-node-with-a-longer-name", 1L << 40))
                         .with(start("n1", 4));
         try {
-            PeersFile.write(internal(disk), table);
+            PeersFile.write(disk, table);
             return List.of(bytes(disk));
         } catch (IOException e) {
             throw new AssertionError(e);

@@ -1,6 +1,5 @@
 package dev.lockstep.raft.storage.index;
 
-import static dev.lockstep.raft.storage.TestDisks.internal;
 import static dev.lockstep.raft.storage.index.IndexFile.PAGE_ENTRIES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -16,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class EntryLocationsTest {
     private final CrashDisk disk = new CrashDisk();
-    private final IndexFile file = new IndexFile(internal(disk), 1);
+    private final IndexFile file = new IndexFile(disk, 1);
     private final EntryLocations locations = new EntryLocations(file);
     private final List<Long> expected = new ArrayList<>();
     private int written;

@@ -2,7 +2,6 @@ package dev.lockstep.raft.storage.index;
 
 import static dev.lockstep.raft.storage.Samples.GROUP;
 import static dev.lockstep.raft.storage.Samples.entry;
-import static dev.lockstep.raft.storage.TestDisks.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,7 +9,7 @@ import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.storage.CrashDisk;
 import dev.lockstep.raft.storage.DelegatingDisk;
-import dev.lockstep.raft.storage.Disk;
+import dev.lockstep.raft.storage.disk.Disk;
 import dev.lockstep.raft.storage.format.Blocks;
 import dev.lockstep.raft.storage.format.RecordLocation;
 import dev.lockstep.raft.storage.io.FileNames;
@@ -70,10 +69,9 @@ class EntryReaderTest {
                         return file.read(target, position);
                     }
                 };
-        Segment segment =
-                new Segment(new SegmentHeader(1, 7, BLOCKS, new UUID(1, 2)), internal(counting));
+        Segment segment = new Segment(new SegmentHeader(1, 7, BLOCKS, new UUID(1, 2)), counting);
         Segments segments = new Segments(List.of(segment));
-        return new EntryReader(internal(disk), segments).read(KEY, index, 1, Integer.MAX_VALUE);
+        return new EntryReader(disk, segments).read(KEY, index, 1, Integer.MAX_VALUE);
     }
 
     private void assertReads(int expected) throws IOException {

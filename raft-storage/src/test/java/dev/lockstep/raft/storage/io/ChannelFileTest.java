@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.lockstep.raft.storage.disk.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
@@ -40,7 +41,7 @@ class ChannelFileTest {
         path = Files.write(directory.resolve("file"), content);
     }
 
-    private static byte[] read(DiskIo.File file, int count, long position) throws IOException {
+    private static byte[] read(Disk.File file, int count, long position) throws IOException {
         ByteBuffer target = ByteBuffer.allocate(count);
         byte[] read = new byte[file.read(target, position)];
         target.flip().get(read);
@@ -138,8 +139,8 @@ class ChannelFileTest {
     @Test
     @EnabledOnOs(OS.LINUX)
     void readOnlyFileIsNeverWrittenAndIsClosed() throws IOException {
-        DiskIo disk = FileSystemDisk.in(directory);
-        DiskIo.File file = disk.openToRead("file");
+        Disk disk = FileSystemDisk.in(directory);
+        Disk.File file = disk.openToRead("file");
         assertThat(file.name()).isEqualTo("file");
         assertThat(file.size()).isEqualTo(BYTES);
         assertThat(read(file, BYTES, 0)).isEqualTo(content);

@@ -2,6 +2,7 @@ package dev.lockstep.raft.storage.io;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.storage.disk.Disk;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -76,7 +77,7 @@ class DescriptorShortageTest {
             starved(1, () -> disk.create("c")).close();
             starved(1, () -> disk.open("a")).close();
             starved(0, () -> disk.openToRead("a")).close();
-            DiskIo.File proved = starved(0, () -> disk.openToProve("a"));
+            Disk.File proved = starved(0, () -> disk.openToProve("a"));
             proved.close();
             starved(0, disk::usableBytes);
             starved(

@@ -1,11 +1,10 @@
 package dev.lockstep.raft.storage.io;
 
-import static dev.lockstep.raft.storage.TestDisks.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.storage.CrashDisk;
 import dev.lockstep.raft.storage.DelegatingDisk;
-import dev.lockstep.raft.storage.Disk;
+import dev.lockstep.raft.storage.disk.Disk;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -18,7 +17,7 @@ class DiskStreamsTest {
     void streamsRoundTripWithAnyChunkSizes() throws IOException {
         CrashDisk disk = new CrashDisk();
         try (Disk.File file = disk.create("f");
-                OutputStream out = DiskStreams.writing(internal(file))) {
+                OutputStream out = DiskStreams.writing(file)) {
             out.write(0xfe);
             out.write(new byte[] {1, 2, 3, 4}, 1, 2);
             out.write(0);
@@ -39,7 +38,7 @@ class DiskStreamsTest {
                         closed.set(true);
                     }
                 };
-        try (InputStream in = DiskStreams.reading(internal(watched))) {
+        try (InputStream in = DiskStreams.reading(watched)) {
             assertThat(in.read()).as("unsigned").isEqualTo(0xfe);
             assertThat(in.read(new byte[9], 0, 0)).isZero();
             byte[] two = new byte[4];

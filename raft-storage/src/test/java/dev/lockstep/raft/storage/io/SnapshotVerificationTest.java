@@ -10,8 +10,8 @@ import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.storage.CrashDisk;
 import dev.lockstep.raft.storage.DelegatingDisk;
-import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.Samples;
+import dev.lockstep.raft.storage.disk.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -108,7 +108,7 @@ class SnapshotVerificationTest {
         Path inMemory = Path.of("/proc/version");
         assumeTrue(Files.exists(inMemory), "no file that can't be read past the cache");
         Files.createSymbolicLink(directory.resolve("snapshot"), inMemory);
-        try (DiskIo.File cached = FileSystemDisk.in(directory).openToProve("snapshot")) {
+        try (Disk.File cached = FileSystemDisk.in(directory).openToProve("snapshot")) {
             assertThat(cached.read(ByteBuffer.allocate(9), 0)).isEqualTo(9);
         }
         Path identity = Files.write(directory.resolve(FileNames.IDENTITY), new byte[100]);

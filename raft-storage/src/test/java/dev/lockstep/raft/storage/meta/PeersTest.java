@@ -1,6 +1,5 @@
 package dev.lockstep.raft.storage.meta;
 
-import static dev.lockstep.raft.storage.TestDisks.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -13,8 +12,8 @@ import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.PeerBoots;
 import dev.lockstep.raft.storage.CrashDisk;
 import dev.lockstep.raft.storage.DelegatingDisk;
-import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.Samples;
+import dev.lockstep.raft.storage.disk.Disk;
 import dev.lockstep.raft.storage.format.Blocks;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -152,7 +151,7 @@ class PeersTest {
 
     @Test
     void bootsAreAcceptedOnlyOnceDurableAndShareOneWrite() throws IOException {
-        PeerBootStore memory = new PeerBootStore(internal(disk), PeerTable.EMPTY, writers::add);
+        PeerBootStore memory = new PeerBootStore(disk, PeerTable.EMPTY, writers::add);
         List<Fault> first = ask(memory, start(FIRST, 5));
         List<Fault> again = ask(memory, start(FIRST, 5));
         List<Fault> later = ask(memory, start(FIRST, 6));
@@ -168,19 +167,19 @@ class PeersTest {
             assertThat(superseded.get(0).code()).isEqualTo(Fault.Code.LOG_REVERTED);
         }
         CrashDisk after = disk.afterCrash(CrashDisk.Survival.nothing());
-        assertThat(PeersFile.read(internal(after), Samples.CLUSTER).boots())
+        assertThat(PeersFile.read(after, Samples.CLUSTER).boots())
                 .containsExactly(start(FIRST, 6), start("n3", SECOND, 1, 1));
     }
 
     @Test
     void bootThatArrivesDuringAWriteJoinsTheNextWrite() throws IOException {
         List<Fault> second = new ArrayList<>();
-        PeerBootStore memory = new PeerBootStore(internal(disk), PeerTable.EMPTY, writers::add);
+        PeerBootStore memory = new PeerBootStore(disk, PeerTable.EMPTY, writers::add);
         memory.meet(start(FIRST, 5), fault -> memory.meet(start(SECOND, 1), second::add));
         writers.remove().run();
         assertThat(second).containsExactly((Fault) null);
         assertThat(writers).isEmpty();
-        assertThat(PeersFile.read(internal(disk), Samples.CLUSTER).boots()).hasSize(2);
+        assertThat(PeersFile.read(disk, Samples.CLUSTER).boots()).hasSize(2);
     }
 
     /**
@@ -198,7 +197,7 @@ class PeersTest {
             assertTaken(store, start(FIRST, 5));
             assertTaken(store, start(SECOND, 1));
             CrashDisk after = failing.afterCrash(CrashDisk.Survival.nothing());
-            assertThat(PeersFile.read(internal(after), Samples.CLUSTER).boots())
+            assertThat(PeersFile.read(after, Samples.CLUSTER).boots())
                     .containsExactly(start(FIRST, 5), start(SECOND, 1));
             store.close();
         }
@@ -214,7 +213,7 @@ class PeersTest {
             }
         }
         PeerBootStore memory =
-                new PeerBootStore(internal(new Exhausted(disk)), PeerTable.EMPTY, Runnable::run);
+                new PeerBootStore(new Exhausted(disk), PeerTable.EMPTY, Runnable::run);
         for (int i = 0; i < 2; i++) {
             Fault fault = verdict(memory, start(FIRST, 5));
             assertThat(fault.message()).contains("Java heap space", "is retried");
@@ -228,10 +227,7 @@ class PeersTest {
         assertTaken(store, start(FIRST, 5));
         disk.room(CrashDisk.Space.FOR_NO_MORE);
         assertTaken(store, start(FIRST, 6));
-        assertThat(
-                        PeersFile.read(
-                                internal(disk.afterCrash(CrashDisk.Survival.nothing())),
-                                Samples.CLUSTER))
+        assertThat(PeersFile.read(disk.afterCrash(CrashDisk.Survival.nothing()), Samples.CLUSTER))
                 .as("in the room of the start before")
                 .isEqualTo(new PeerTable(List.of(start(FIRST, 6))));
         assertRefused(store, start(SECOND, 1), Fault.Code.DISK_FULL);
@@ -258,7 +254,7 @@ class PeersTest {
 
     @Test
     void pendingRequestsAreBoundedWhileTheDiskHangs() {
-        PeerBootStore memory = new PeerBootStore(internal(disk), PeerTable.EMPTY, writers::add);
+        PeerBootStore memory = new PeerBootStore(disk, PeerTable.EMPTY, writers::add);
         int waiting = 0;
         while (ask(memory, start(FIRST, 5)).isEmpty()) {
             waiting++;
@@ -270,7 +266,7 @@ class PeersTest {
     /** Else the next owner of the directory would find this one at work in it. */
     @Test
     void closeWaitsForTheWriteDespiteInterrupts() throws Exception {
-        PeerBootStore memory = new PeerBootStore(internal(disk), PeerTable.EMPTY, writers::add);
+        PeerBootStore memory = new PeerBootStore(disk, PeerTable.EMPTY, writers::add);
         List<Fault> asked = ask(memory, start(FIRST, 5));
         AtomicReference<Throwable> failure = new AtomicReference<>();
         Thread closing =
@@ -309,7 +305,7 @@ class PeersTest {
         AtomicBoolean fails = new AtomicBoolean(true);
         PeerBootStore memory =
                 new PeerBootStore(
-                        internal(disk),
+                        disk,
                         PeerTable.EMPTY,
                         work -> {
                             if (fails.getAndSet(false)) {
@@ -338,14 +334,14 @@ class PeersTest {
             table = table.with(start(longName + (100_000 + i), FIRST, 1, 1));
         }
         assertThat(table.boots()).hasSize(PeerTable.MAX_COUNT);
-        PeersFile.write(internal(disk), table);
-        assertThat(PeersFile.read(internal(disk), Samples.CLUSTER)).isEqualTo(table);
+        PeersFile.write(disk, table);
+        assertThat(PeersFile.read(disk, Samples.CLUSTER)).isEqualTo(table);
     }
 
     @Test
     void aCorruptFileIsQuarantinedAndRecreated() throws IOException {
         Samples.open(disk, 1).close();
-        PeersFile.write(internal(disk), PeerTable.EMPTY.with(start(FIRST, 5)));
+        PeersFile.write(disk, PeerTable.EMPTY.with(start(FIRST, 5)));
         byte[] whole = disk.bytes(PeersFile.NAME);
         for (int at = 0; at < whole.length; at++) {
             byte[] damaged = whole.clone();
@@ -364,15 +360,14 @@ class PeersTest {
             assertTaken(store, start(FIRST, 4));
         }
         CrashDisk after = copy.afterCrash(CrashDisk.Survival.nothing());
-        assertThat(PeersFile.read(internal(after), Samples.CLUSTER).boots())
-                .containsExactly(start(FIRST, 4));
+        assertThat(PeersFile.read(after, Samples.CLUSTER).boots()).containsExactly(start(FIRST, 4));
     }
 
     /** As by a process that has too many files open: the next start may open it. */
     @Test
     void fileThatFailsToOpenIsNotTreatedAsCorrupt() throws IOException {
         Samples.open(disk, 1).close();
-        PeersFile.write(internal(disk), PeerTable.EMPTY.with(start(FIRST, 5)));
+        PeersFile.write(disk, PeerTable.EMPTY.with(start(FIRST, 5)));
         assertThatThrownBy(() -> Samples.open(new Unopened(disk), 2))
                 .hasMessage("Too many open files");
         try (LogStore store = Samples.open(disk, 3)) {
@@ -393,7 +388,7 @@ class PeersTest {
     @Test
     void fileOfALaterVersionIsRefusedAsUnsupported() throws IOException {
         Samples.open(disk, 1).close();
-        PeersFile.write(internal(disk), PeerTable.EMPTY.with(start(FIRST, 5)));
+        PeersFile.write(disk, PeerTable.EMPTY.with(start(FIRST, 5)));
         byte[] later = disk.bytes(PeersFile.NAME);
         ByteBuffer fields = ByteBuffer.wrap(later).putInt(8, 2).putInt(16, 0);
         CRC32C crc = new CRC32C();
@@ -427,8 +422,7 @@ class PeersTest {
                 LogStore next = Samples.open(found, 2);
                 assertThat(found.list()).doesNotContain(PeersFile.QUARANTINED, "peers.tmp");
                 assertRefused(next, start(FIRST, 4), Fault.Code.LOG_REVERTED);
-                HostIdentity known =
-                        PeersFile.read(internal(found), Samples.CLUSTER).boots().get(0);
+                HostIdentity known = PeersFile.read(found, Samples.CLUSTER).boots().get(0);
                 assertThat(known).isIn(taken ? List.of(after) : List.of(before, after));
                 runs++;
             }

@@ -1,12 +1,11 @@
 package dev.lockstep.raft.storage.segment;
 
-import static dev.lockstep.raft.storage.TestDisks.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.storage.CrashDisk;
 import dev.lockstep.raft.storage.DelegatingDisk;
-import dev.lockstep.raft.storage.Disk;
+import dev.lockstep.raft.storage.disk.Disk;
 import dev.lockstep.raft.storage.format.Blocks;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -63,7 +62,7 @@ class ReadAheadTest {
     @Test
     void aFileIsReadOnceFromItsBeginningToItsEnd() throws IOException {
         byte[] bytes = fill("a", 3 * CHUNK + 2);
-        ReadAhead ahead = new ReadAhead(internal(file("a")), 1, CHUNK, Runnable::run);
+        ReadAhead ahead = new ReadAhead(file("a"), 1, CHUNK, Runnable::run);
         for (int from = 0; from < 3 * CHUNK + 2; from += CHUNK) {
             check(ahead, bytes, from, Math.min(CHUNK, 3 * CHUNK + 2 - from));
         }
@@ -74,12 +73,12 @@ class ReadAheadTest {
     void readsFollowAChangeOfOffsetOrFile() throws IOException {
         byte[] a = fill("a", 5 * CHUNK);
         byte[] b = fill("b", 4 * CHUNK);
-        ReadAhead ahead = new ReadAhead(internal(file("a")), 1, CHUNK, Runnable::run);
+        ReadAhead ahead = new ReadAhead(file("a"), 1, CHUNK, Runnable::run);
         check(ahead, a, 0, CHUNK);
         check(ahead, a, 9, CHUNK);
         check(ahead, a, 2, 1);
         check(ahead, a, 6, CHUNK);
-        ahead.on(internal(file("b")), 1);
+        ahead.on(file("b"), 1);
         check(ahead, b, 10, 2); // where the next of the other file would have been
         check(ahead, b, 0, CHUNK);
         check(ahead, b, CHUNK, CHUNK);
@@ -90,7 +89,7 @@ class ReadAheadTest {
         byte[] bytes = fill("a", 3 * CHUNK);
         ReadAhead ahead =
                 new ReadAhead(
-                        internal(file("a")),
+                        file("a"),
                         1,
                         CHUNK,
                         work -> {
@@ -124,7 +123,7 @@ class ReadAheadTest {
                         return disk.open("a").read(target, position);
                     }
                 };
-        ReadAhead ahead = new ReadAhead(internal(broken), 1, CHUNK, Runnable::run);
+        ReadAhead ahead = new ReadAhead(broken, 1, CHUNK, Runnable::run);
         assertThat(ahead.read(0, CHUNK)).isEqualTo(CHUNK * Blocks.BYTES);
         assertThatThrownBy(() -> ahead.read(CHUNK, CHUNK))
                 .isInstanceOf(AssertionError.class)

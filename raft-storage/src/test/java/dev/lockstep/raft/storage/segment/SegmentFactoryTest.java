@@ -1,14 +1,13 @@
 package dev.lockstep.raft.storage.segment;
 
-import static dev.lockstep.raft.storage.TestDisks.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.storage.CrashDisk;
 import dev.lockstep.raft.storage.DelegatingDisk;
-import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.OpenFilesDisk;
+import dev.lockstep.raft.storage.disk.Disk;
 import dev.lockstep.raft.storage.format.Blocks;
 import dev.lockstep.raft.storage.io.FileNames;
 import java.io.IOException;
@@ -30,8 +29,8 @@ class SegmentFactoryTest {
 
     private final CrashDisk disk = new CrashDisk();
     private final OpenFilesDisk opened = new OpenFilesDisk(disk);
-    private final SegmentFactory maker = new SegmentFactory(internal(opened), new UUID(1, 2));
-    private final SpareFiles spares = new SpareFiles(internal(opened), SIZES);
+    private final SegmentFactory maker = new SegmentFactory(opened, new UUID(1, 2));
+    private final SpareFiles spares = new SpareFiles(opened, SIZES);
     private final Deque<Runnable> work = new ArrayDeque<>();
     private final SegmentPreallocator supply =
             new SegmentPreallocator(maker, spares, SIZES, new Random(1), work::add);
@@ -74,21 +73,20 @@ class SegmentFactoryTest {
         supply.close();
         work();
         assertThat(disk.list()).containsExactly(SpareFiles.name(2));
-        new SpareFiles(internal(disk), SIZES).recover();
+        new SpareFiles(disk, SIZES).recover();
         assertThat(disk.list()).isEmpty();
     }
 
     @Test
     void aSegmentThatDoesNotFitIsRefusedBeforeAnythingIsWritten() throws IOException {
         long bytes = (long) BLOCKS * Blocks.BYTES;
-        SegmentFactory tight =
-                new SegmentFactory(internal(new Sized(disk, bytes - 1)), new UUID(1, 2));
+        SegmentFactory tight = new SegmentFactory(new Sized(disk, bytes - 1), new UUID(1, 2));
         assertThatThrownBy(() -> tight.create(1, 9, BLOCKS, null))
                 .isInstanceOf(DiskFullException.class)
                 .hasMessageContaining("needs " + bytes + " bytes, but the disk has " + (bytes - 1));
         assertThat(disk.operations()).isZero();
         assertThat(tight.hasSpaceFor(BLOCKS)).isFalse();
-        SegmentFactory exact = new SegmentFactory(internal(new Sized(disk, bytes)), new UUID(1, 2));
+        SegmentFactory exact = new SegmentFactory(new Sized(disk, bytes), new UUID(1, 2));
         assertThat(exact.hasSpaceFor(BLOCKS)).isTrue();
         assertThat(exact.create(1, 9, BLOCKS, null).blocks()).isEqualTo(BLOCKS);
         disk.put(SpareFiles.name(5), new byte[(int) bytes]);
@@ -244,8 +242,7 @@ class SegmentFactoryTest {
                 return usable.get(0);
             }
         }
-        SegmentFactory tight =
-                new SegmentFactory(internal(new Changing(disk, usable)), new UUID(1, 2));
+        SegmentFactory tight = new SegmentFactory(new Changing(disk, usable), new UUID(1, 2));
         SegmentPreallocator tightSupply =
                 new SegmentPreallocator(tight, spares, SIZES, new Random(1), Runnable::run);
         tightSupply.prepare(1);
@@ -264,7 +261,7 @@ class SegmentFactoryTest {
 
     @Test
     void anOrdinarySegmentIsRetriedWithoutAskingForTheSpaceOfALargerOne() throws IOException {
-        SegmentFactory tight = new SegmentFactory(internal(new Sized(disk, 0)), new UUID(1, 2));
+        SegmentFactory tight = new SegmentFactory(new Sized(disk, 0), new UUID(1, 2));
         SegmentPreallocator tightSupply =
                 new SegmentPreallocator(tight, spares, SIZES, new Random(1), Runnable::run);
         assertThatThrownBy(() -> tightSupply.take(1, BLOCKS)).isInstanceOf(DiskFullException.class);

@@ -1,6 +1,5 @@
 package dev.lockstep.raft.storage.segment;
 
-import static dev.lockstep.raft.storage.TestDisks.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.storage.CrashDisk;
@@ -35,8 +34,7 @@ class SegmentReaderTest {
 
     private Segment segment(long sequence) throws IOException {
         long offset = (long) UNREADABLE * Blocks.BYTES;
-        return Segment.open(
-                internal(new UnreadableDisk(disk, FileNames.segment(1), offset)), sequence, HOST);
+        return Segment.open(new UnreadableDisk(disk, FileNames.segment(1), offset), sequence, HOST);
     }
 
     @Test

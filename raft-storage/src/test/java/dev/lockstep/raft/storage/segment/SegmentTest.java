@@ -1,12 +1,11 @@
 package dev.lockstep.raft.storage.segment;
 
-import static dev.lockstep.raft.storage.TestDisks.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.storage.DelegatingDisk;
-import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.HandmadeLog;
+import dev.lockstep.raft.storage.disk.Disk;
 import dev.lockstep.raft.storage.format.Blocks;
 import dev.lockstep.raft.storage.format.CorruptDataException;
 import dev.lockstep.raft.storage.index.RecordEncoder;
@@ -30,17 +29,17 @@ class SegmentTest {
     }
 
     private Segment.State stateOf(Disk disk) throws IOException {
-        Segment segment = Segment.open(internal(disk), 1, log.host());
+        Segment segment = Segment.open(disk, 1, log.host());
         segment.file().close();
         return segment.state();
     }
 
     @Test
     void headerIsReconstructedFromTheBatches() throws IOException, CorruptDataException {
-        SegmentHeader whole = Segment.open(internal(log.disk()), 1, log.host()).header();
+        SegmentHeader whole = Segment.open(log.disk(), 1, log.host()).header();
         log.batch(new RecordEncoder().hardState(1, new HardState(2, null)));
         log.rot(1, 0).rot(1, FIRST_BATCH);
-        Segment segment = Segment.open(internal(log.disk()), 1, log.host());
+        Segment segment = Segment.open(log.disk(), 1, log.host());
         assertThat(segment.state()).isEqualTo(Segment.State.HEADLESS);
         assertThat(segment.header()).isEqualTo(whole);
     }
@@ -66,7 +65,7 @@ class SegmentTest {
         Arrays.fill(bytes, Blocks.BYTES, 2 * Blocks.BYTES, (byte) 0);
         Arrays.fill(bytes, 2 * Blocks.BYTES, 3 * Blocks.BYTES, (byte) 0x55);
         log.disk().put(FileNames.segment(1), bytes);
-        Segment segment = Segment.open(internal(log.disk()), 1, log.host());
+        Segment segment = Segment.open(log.disk(), 1, log.host());
         SegmentReader reader = new SegmentReader(segment, Runnable::run);
         assertThat(SegmentTail.classify(reader, FIRST_BATCH).verdict())
                 .isEqualTo(SegmentTail.Verdict.CORRUPT);

@@ -1,11 +1,10 @@
 package dev.lockstep.raft.storage.segment;
 
-import static dev.lockstep.raft.storage.TestDisks.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.storage.CrashDisk;
-import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.OpenFilesDisk;
+import dev.lockstep.raft.storage.disk.Disk;
 import dev.lockstep.raft.storage.format.Blocks;
 import dev.lockstep.raft.storage.io.FileNames;
 import java.io.IOException;
@@ -25,8 +24,7 @@ class SegmentsTest {
     private Segment segment(int sequence, int blocksLeft) throws IOException {
         Disk.File file = disk.create(FileNames.segment(sequence));
         file.write(ByteBuffer.allocate(blocksLeft * Blocks.BYTES), 0);
-        return new Segment(
-                new SegmentHeader(sequence, sequence, 32, new UUID(1, 1)), internal(file));
+        return new Segment(new SegmentHeader(sequence, sequence, 32, new UUID(1, 1)), file);
     }
 
     private boolean isOpen(int sequence) {

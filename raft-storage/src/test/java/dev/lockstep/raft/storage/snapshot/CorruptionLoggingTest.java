@@ -1,7 +1,6 @@
 package dev.lockstep.raft.storage.snapshot;
 
 import static dev.lockstep.raft.storage.Samples.GROUP;
-import static dev.lockstep.raft.storage.TestDisks.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
@@ -108,8 +107,7 @@ class CorruptionLoggingTest {
     void aCorruptSnapshotIsReportedWithItsGroup() throws IOException {
         SnapshotFiles files =
                 new SnapshotFiles(
-                        internal(disk),
-                        new SnapshotSpaceGuard(internal(disk), Samples.SMALL_SEGMENT, () -> false));
+                        disk, new SnapshotSpaceGuard(disk, Samples.SMALL_SEGMENT, () -> false));
         LogPosition position = new LogPosition(1, 7);
         SnapshotMeta meta =
                 new SnapshotMeta(position, 0, Samples.founding(true).initial(), Long.MAX_VALUE);
@@ -118,8 +116,7 @@ class CorruptionLoggingTest {
         disk.put(name, Arrays.copyOf(disk.bytes(name), 5));
         SnapshotFiles again =
                 new SnapshotFiles(
-                        internal(disk),
-                        new SnapshotSpaceGuard(internal(disk), Samples.SMALL_SEGMENT, () -> false));
+                        disk, new SnapshotSpaceGuard(disk, Samples.SMALL_SEGMENT, () -> false));
         List<String> lines =
                 loggedBy(
                         SnapshotRecovery.class,

@@ -1,7 +1,5 @@
 package dev.lockstep.raft.storage.snapshot;
 
-import static dev.lockstep.raft.storage.TestDisks.exported;
-import static dev.lockstep.raft.storage.TestDisks.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,10 +9,9 @@ import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.storage.CrashDisk;
 import dev.lockstep.raft.storage.DelegatingDisk;
-import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.storage.Samples;
-import dev.lockstep.raft.storage.io.DiskIo;
+import dev.lockstep.raft.storage.disk.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -69,27 +66,27 @@ class RateLimiterTest {
     /** Of the files of a disk only snapshots that are being made wait. */
     @Test
     void snapshotsAreWrittenAndVerifiedAtTheRateLimitAndTheLogIsNot() throws IOException {
-        RateLimitedDisk disk = new RateLimitedDisk(internal(new CrashDisk()), pace(1_000));
+        RateLimitedDisk disk = new RateLimitedDisk(new CrashDisk(), pace(1_000));
         ByteBuffer bytes = ByteBuffer.allocate(2_000);
         for (String name : List.of("wal-next.tmp", "identity.tmp")) {
-            try (DiskIo.File file = disk.create(name)) {
+            try (Disk.File file = disk.create(name)) {
                 file.write(bytes.duplicate(), 0);
             }
         }
         assertThat(now.get()).isEqualTo(7);
         GroupId group = GroupId.of("g");
         for (String name : List.of(SnapshotName.taken(group), SnapshotName.fetched(group))) {
-            try (DiskIo.File file = disk.create(name)) {
+            try (Disk.File file = disk.create(name)) {
                 file.write(bytes.duplicate(), 0);
                 assertThat(file.size()).isEqualTo(2_000);
             }
         }
         assertThat(now.get() - 7).isEqualTo(4 * SECOND);
-        try (DiskIo.File file = disk.openToRead(SnapshotName.taken(group))) {
+        try (Disk.File file = disk.openToRead(SnapshotName.taken(group))) {
             assertThat(file.read(bytes.duplicate(), 0)).isEqualTo(2_000);
         }
         assertThat(now.get() - 7).as("who restores waits for nothing").isEqualTo(4 * SECOND);
-        try (DiskIo.File file = disk.openToProve(SnapshotName.taken(group))) {
+        try (Disk.File file = disk.openToProve(SnapshotName.taken(group))) {
             assertThat(file.read(bytes.duplicate(), 500)).isEqualTo(1_500);
         }
         assertThat(now.get() - 7).isEqualTo(5 * SECOND + SECOND / 2);
@@ -98,11 +95,11 @@ class RateLimiterTest {
     @Test
     void rateLimitedDiskPreservesLockingAndDurability() throws IOException {
         CrashDisk disk = new CrashDisk();
-        RateLimitedDisk paced = new RateLimitedDisk(internal(disk), pace(1_000_000));
+        RateLimitedDisk paced = new RateLimitedDisk(disk, pace(1_000_000));
         assertThat(paced).hasToString("simulated disk");
         LogPosition position = new LogPosition(1, 3);
-        try (LogStore store = Samples.open(exported(paced), 1)) {
-            assertThatThrownBy(() -> Samples.open(exported(paced), 2))
+        try (LogStore store = Samples.open(paced, 1)) {
+            assertThatThrownBy(() -> Samples.open(paced, 2))
                     .hasMessageContaining("DIRECTORY_LOCKED");
             store.replica(Samples.GROUP);
             store.append(Samples.term(Samples.GROUP, 1));
@@ -122,8 +119,7 @@ class RateLimiterTest {
                     .extracting(SnapshotId::position)
                     .endsWith(position);
         }
-        try (LogStore store =
-                Samples.open(exported(new RateLimitedDisk(internal(found), pace(1_000_000))), 4)) {
+        try (LogStore store = Samples.open(new RateLimitedDisk(found, pace(1_000_000)), 4)) {
             assertThat(store.replica(Samples.GROUP).lastIndex()).isEqualTo(60);
         }
     }
@@ -162,9 +158,9 @@ class RateLimiterTest {
                         };
                     }
                 };
-        RateLimitedDisk paced = new RateLimitedDisk(internal(watched), pace(1_000));
+        RateLimitedDisk paced = new RateLimitedDisk(watched, pace(1_000));
         assertThat(paced.usableBytes()).isEqualTo(77);
-        DiskIo.File file = paced.create(name);
+        Disk.File file = paced.create(name);
         file.write(ByteBuffer.wrap(new byte[] {1, 2, 3}), 0);
         file.sync();
         paced.syncDirectory();

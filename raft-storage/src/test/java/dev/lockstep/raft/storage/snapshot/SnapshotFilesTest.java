@@ -1,7 +1,6 @@
 package dev.lockstep.raft.storage.snapshot;
 
 import static dev.lockstep.raft.storage.Samples.GROUP;
-import static dev.lockstep.raft.storage.TestDisks.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,9 +15,9 @@ import dev.lockstep.raft.spi.SnapshotSection;
 import dev.lockstep.raft.spi.SnapshotStore;
 import dev.lockstep.raft.storage.CrashDisk;
 import dev.lockstep.raft.storage.DelegatingDisk;
-import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.OpenFilesDisk;
 import dev.lockstep.raft.storage.Samples;
+import dev.lockstep.raft.storage.disk.Disk;
 import dev.lockstep.raft.storage.io.FileNames;
 import java.io.IOException;
 import java.io.InputStream;
@@ -44,8 +43,7 @@ class SnapshotFilesTest {
 
     private static SnapshotFiles on(Disk disk) throws IOException {
         return new SnapshotFiles(
-                internal(disk),
-                new SnapshotSpaceGuard(internal(disk), Samples.SMALL_SEGMENT, () -> false));
+                disk, new SnapshotSpaceGuard(disk, Samples.SMALL_SEGMENT, () -> false));
     }
 
     private static SnapshotMeta meta(LogPosition position) {

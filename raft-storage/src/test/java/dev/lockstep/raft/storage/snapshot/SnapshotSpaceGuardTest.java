@@ -2,7 +2,6 @@ package dev.lockstep.raft.storage.snapshot;
 
 import static dev.lockstep.raft.storage.Samples.GROUP;
 import static dev.lockstep.raft.storage.Samples.SMALL_SEGMENT;
-import static dev.lockstep.raft.storage.TestDisks.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,8 +13,8 @@ import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.spi.SnapshotSection;
 import dev.lockstep.raft.storage.CrashDisk;
 import dev.lockstep.raft.storage.DelegatingDisk;
-import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.Samples;
+import dev.lockstep.raft.storage.disk.Disk;
 import java.io.IOException;
 import java.io.OutputStream;
 import org.junit.jupiter.api.Test;
@@ -33,8 +32,8 @@ class SnapshotSpaceGuardTest {
     private boolean logIsFull;
     private final SnapshotFiles files =
             new SnapshotFiles(
-                    internal(new Sized()),
-                    new SnapshotSpaceGuard(internal(new Sized()), SMALL_SEGMENT, () -> logIsFull));
+                    new Sized(),
+                    new SnapshotSpaceGuard(new Sized(), SMALL_SEGMENT, () -> logIsFull));
 
     SnapshotSpaceGuardTest() throws IOException {}
 

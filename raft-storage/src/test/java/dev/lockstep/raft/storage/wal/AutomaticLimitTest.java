@@ -1,6 +1,5 @@
 package dev.lockstep.raft.storage.wal;
 
-import static dev.lockstep.raft.storage.TestDisks.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.model.GroupId;
@@ -88,8 +87,8 @@ class AutomaticLimitTest {
     private LogStore open(boolean automatic) throws IOException {
         LogSizeLimit bound = new LogSizeLimit(8L * SEGMENT, SEGMENT, automatic);
         return new LogOpener(
-                        internal(disk),
-                        new SnapshotPlacement(internal(disk), null, true, RateLimiter.of(0)),
+                        disk,
+                        new SnapshotPlacement(disk, null, true, RateLimiter.of(0)),
                         new Random(1),
                         IoExecutors.none(Runnable::run),
                         bound,

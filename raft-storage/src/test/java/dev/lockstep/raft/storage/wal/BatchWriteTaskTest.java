@@ -3,8 +3,8 @@ package dev.lockstep.raft.storage.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.lockstep.raft.storage.disk.Disk;
 import dev.lockstep.raft.storage.format.Blocks;
-import dev.lockstep.raft.storage.io.DiskIo;
 import dev.lockstep.raft.storage.segment.Segment;
 import dev.lockstep.raft.storage.segment.SegmentHeader;
 import java.io.IOException;
@@ -28,7 +28,7 @@ class BatchWriteTaskTest {
     private boolean fails;
     private boolean takesLong;
 
-    private final class Written implements DiskIo.File {
+    private final class Written implements Disk.File {
         @Override
         public String name() {
             return "wal";

@@ -4,7 +4,6 @@ import static dev.lockstep.raft.storage.Samples.GROUP;
 import static dev.lockstep.raft.storage.Samples.NODE;
 import static dev.lockstep.raft.storage.Samples.entry;
 import static dev.lockstep.raft.storage.Samples.replica;
-import static dev.lockstep.raft.storage.TestDisks.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -115,11 +114,11 @@ class ReplayTest {
         Recovery recovery =
                 new Recovery(
                         new IndexFile(null),
-                        internal(disk),
+                        disk,
                         NODE,
-                        List.of(Segment.open(internal(disk), 1, identity.incarnation())),
+                        List.of(Segment.open(disk, 1, identity.incarnation())),
                         Runnable::run);
-        SegmentFactory maker = new SegmentFactory(internal(disk), identity.incarnation());
+        SegmentFactory maker = new SegmentFactory(disk, identity.incarnation());
         SegmentSizes sizes = new SegmentSizes(32, 32);
         WalWriter writer =
                 new WalWriter(
@@ -127,7 +126,7 @@ class ReplayTest {
                         new Segments(recovery.used()),
                         new SegmentPreallocator(
                                 maker,
-                                new SpareFiles(internal(disk), sizes),
+                                new SpareFiles(disk, sizes),
                                 sizes,
                                 new Random(1),
                                 Runnable::run),

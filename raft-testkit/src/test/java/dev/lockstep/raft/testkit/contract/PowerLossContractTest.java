@@ -2,8 +2,8 @@ package dev.lockstep.raft.testkit.contract;
 
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.Storage;
-import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.FileStorage;
+import dev.lockstep.raft.storage.disk.Disk;
 import dev.lockstep.raft.testkit.engine.VirtualTime;
 import dev.lockstep.raft.testkit.engine.disk.SimulatedDisk;
 import java.nio.file.Path;

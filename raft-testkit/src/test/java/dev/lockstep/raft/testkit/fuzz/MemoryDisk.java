@@ -1,6 +1,6 @@
 package dev.lockstep.raft.testkit.fuzz;
 
-import dev.lockstep.raft.storage.Disk;
+import dev.lockstep.raft.storage.disk.Disk;
 import java.io.Closeable;
 import java.io.FileNotFoundException;
 import java.io.IOException;

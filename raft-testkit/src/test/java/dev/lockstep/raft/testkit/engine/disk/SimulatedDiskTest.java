@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.model.StorageException;
-import dev.lockstep.raft.storage.Disk;
+import dev.lockstep.raft.storage.disk.Disk;
 import dev.lockstep.raft.testkit.disk.DiskLatency;
 import dev.lockstep.raft.testkit.engine.SimulatedCrash;
 import dev.lockstep.raft.testkit.engine.VirtualTime;
