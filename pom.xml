@@ -70,6 +70,7 @@
         <kotlin.version>2.5.0</kotlin.version>
         <logback.version>1.6.10</logback.version>
         <protobuf.version>4.37.1</protobuf.version>
+        <oldest-protobuf.version>3.25.9</oldest-protobuf.version>
         <slf4j.version>2.0.20</slf4j.version>
         <spring-boot-3.version>3.5.16</spring-boot-3.version>
         <spring-boot-4.version>4.2.1</spring-boot-4.version>

@@ -20,8 +20,6 @@
         <lockstep.forks>2</lockstep.forks>
         <!-- Generated code runs only on runtimes at least as new as protoc. -->
         <protoc.version>3.25.0</protoc.version>
-        <!-- The line that gRPC uses. Code compiled against 4.x does not link on 3.25. -->
-        <protobuf-runtime.version>3.25.9</protobuf-runtime.version>
     </properties>
 
     <dependencies>
@@ -77,7 +75,6 @@
         <dependency>
             <groupId>com.google.protobuf</groupId>
             <artifactId>protobuf-java</artifactId>
-            <version>${protobuf-runtime.version}</version>
         </dependency>
         <dependency>
             <!-- Issues the certificates of the tests. -->
@@ -200,4 +197,22 @@
             </plugin>
         </plugins>
     </build>
+
+    <profiles>
+        <profile>
+            <!--
+              Active only beside the sources, so applications receive the parent's protobuf-java, which is the latest.
+              This module compiles against the line that gRPC uses: code compiled against 4.x does not link on 3.25.
+            -->
+            <id>oldest-protobuf</id>
+            <activation>
+                <file>
+                    <exists>${basedir}/src/main/protobuf</exists>
+                </file>
+            </activation>
+            <properties>
+                <protobuf.version>${oldest-protobuf.version}</protobuf.version>
+            </properties>
+        </profile>
+    </profiles>
 </project>
