@@ -156,7 +156,6 @@ step_rolling_witness() {
     install_last_release --set replicas=2,witness.enabled=true,backups.enabled=false
     ready pair-{0,1,witness-0}
     await kubectl wait statefulset/pair --for 'jsonpath={.status.readyReplicas}=2'
-    measure upgrade_and_wait 2 --set security=partial
     measure upgrade_image 2 next
     expect_on_all_pods '.spec.containers[0].lifecycle.preStop.httpGet.port' admin
     measure upgrade_while_a_pod_is_down 2 local
@@ -170,11 +169,11 @@ step_rolling_release() {
     build_last_release_image
     build_service plain PlainService
     kv_image=lockstep-kv:released tree=$STATE/last-release build_service released PlainService
-    install_last_release --set application=custom,image.repository=released,image.tag=local,backups.enabled=false
+    install_last_release --set application=custom,image.repository=released,image.tag=local,backups.enabled=false \
+        --set 'config.admin\.plaintext=true'
     ready kv-{0..2}
     await kubectl wait statefulset/kv --for 'jsonpath={.status.readyReplicas}=3'
-    measure upgrade_and_wait 3 --set security=partial
-    measure upgrade_and_wait 3 --set 'image.repository=plain,config.admin\.plaintext=true'
+    measure upgrade_and_wait 3 --set image.repository=plain
     move_to_full_security 3
 }
 

@@ -377,27 +377,20 @@ build_last_release_image() {
     docker save lockstep-kv:released | ctr -n k8s.io images import -
 }
 
-# Installs the last release's chart and image. Arguments: HELM_OPTION...
+# Installs the last release's chart and image, without TLS. Arguments: HELM_OPTION...
 install_last_release() {
     uninstall
     build_last_release_image
-    helm install "$release" "$STATE/last-release/$chart" -f deploy/tour/values.yaml --set image.tag=released "$@" >/dev/null
+    helm install "$release" "$STATE/last-release/$chart" -f deploy/tour/values.yaml --set image.tag=released,security=partial "$@" >/dev/null
 }
 
-# Moves the last release to this chart, which refuses that without a choice of security or while a pod is down, and then
-# to this image. Rolls a bad image back, rotates the secrets, returns to the old image, and moves to full security.
+# Moves the last release to this chart, and then to this image. Rolls a bad image back, rotates the secrets, returns to
+# the old image, and moves to full security.
 step_release() {
     install_last_release --set password.generate=true
     ready kv-{0..2}
-    kubectl cordon tour
-    kubectl delete pod kv-0
-    await kubectl wait statefulset/kv --for 'jsonpath={.status.readyReplicas}=2'
-    [[ $(upgrade 2>&1) == *security=partial*security=full* ]] || fail "the chart has chosen the security"
-    [[ $(upgrade --set security=partial 2>&1) == *"once all pods are ready"* ]] || fail "pods without a hook may stop"
-    kubectl uncordon tour
     await kubectl wait statefulset/kv --for 'jsonpath={.status.readyReplicas}=3'
-    measure upgrade_and_wait 3 --set security=partial
-    expect_on_all_pods '.spec.containers[0].lifecycle.preStop.httpGet.port' admin
+    measure upgrade_and_wait 3
     measure roll_back_a_bad_image 3 released
     measure upgrade_image 3 local
     start_writer

@@ -46,7 +46,7 @@
             "command and roll out.") . $.Release.Namespace $name) }}
     {{- end }}
   {{- end }}
-  {{- include "lockstep.checkFirstRollingUpdate" . }}
+  {{- include "lockstep.checkOldChart" . }}
   {{- $directory := coalesce $env.LOCKSTEP_DATA $env.LOCKSTEP_STORAGE_DIRECTORY "/data/raft" | clean }}
   {{- if ne $directory "/data/raft" }}
     {{- fail (printf (cat "The nodes keep their data in %s, and would start empty in the chart's /data/raft."
@@ -64,26 +64,14 @@
 {{- end }}
 {{- end }}
 
-{{/*
-Checks the move from the strategy OnDelete. Its pods have no hook yet, so none may be down, and a rollback to it replaces
-no pod, so the image must stay. If no pod is ready, there is no quorum to lose, and the upgrade may be the fix.
-*/}}
-{{- define "lockstep.checkFirstRollingUpdate" }}
-{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "lockstep.baseName" .) }}
-{{- if and (eq (dig "spec" "updateStrategy" "type" "" $set) "OnDelete") (dig "status" "readyReplicas" 0 $set) }}
-  {{- range include "lockstep.statefulSets" . | splitList " " }}
-    {{- with lookup "apps/v1" "StatefulSet" $.Release.Namespace . }}
-      {{- if lt (dig "status" "readyReplicas" 0 . | int) (int .spec.replicas) }}
-        {{- fail (printf (cat "A pod of %s is not ready, and the running pods do not wait for it yet, so a rolling update"
-              "could cost the quorum. Repeat this upgrade once all pods are ready.") .metadata.name) }}
-      {{- end }}
-    {{- end }}
-  {{- end }}
-  {{- $image := (first $set.spec.template.spec.containers).image }}
-  {{- if and .Release.IsUpgrade (ne $image (include "lockstep.image" .)) }}
-    {{- fail (printf (cat "This upgrade turns on rolling updates, and a rollback of it would leave a broken pod in place."
-          "Run it with --wait and the installed image %s, and change the image in the next upgrade.") $image) }}
-  {{- end }}
+{{/* Charts before 0.11 used the strategy OnDelete, and new pods would refuse theirs. */}}
+{{- define "lockstep.checkOldChart" }}
+{{- $name := include "lockstep.baseName" . }}
+{{- if eq (lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "updateStrategy" "type" "") "OnDelete" }}
+  {{- fail (printf (cat "The StatefulSet has the strategy OnDelete, as in charts before 0.11, whose pods cannot run beside"
+        "this release. Upgrade to the chart and image of 0.11 first. Or stop all pods, which keeps their volumes, with"
+        "`kubectl -n %s delete statefulset %s --cascade=foreground --ignore-not-found`, and repeat this command.")
+        .Release.Namespace (include "lockstep.statefulSets" .)) }}
 {{- end }}
 {{- end }}
 

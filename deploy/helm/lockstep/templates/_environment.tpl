@@ -145,7 +145,7 @@
 - name: LOCKSTEPCTL_CACERT
   value: /etc/lockstep-https/ca.crt
 {{- else if $kv }}
-{{- /* A custom service sets this key in config, because one that embeds 0.10 would refuse it. */}}
+{{- /* A custom service sets this key in config. */}}
 - name: LOCKSTEP_ADMIN_PLAINTEXT # relies on the NetworkPolicy
   value: "true"
 {{- end }}

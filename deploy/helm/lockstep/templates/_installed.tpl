@@ -46,19 +46,3 @@
 {{- if or .Values.restore.enabled $installed.restoring
       (and $installed.nameUnconfirmed (not (dig "status" "readyReplicas" 0 $set))) }}true{{ end }}
 {{- end }}
-
-{{/*
-The pods of full nodes that would stop without waiting, separated by spaces. While there are any, the witness keeps
-its template, or it would stop together with one of them.
-*/}}
-{{- define "lockstep.podsWithoutHook" -}}
-{{- $pods := list }}
-{{- range $i := until (int .Values.replicas) }}
-  {{- with lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" (include "lockstep.baseName" $) $i) }}
-    {{- if not (or .metadata.deletionTimestamp (dig "lifecycle" "preStop" "" (first .spec.containers))) }}
-      {{- $pods = append $pods .metadata.name }}
-    {{- end }}
-  {{- end }}
-{{- end }}
-{{- join " " $pods }}
-{{- end }}

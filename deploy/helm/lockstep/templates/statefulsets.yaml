@@ -43,10 +43,6 @@ spec:
   selector:
     matchLabels:
       app.kubernetes.io/name: {{ $label }}
-  {{- $installed := lookup "apps/v1" "StatefulSet" $.Release.Namespace $name }}
-  {{- if and $witness $installed (not $v.restore.enabled) (include "lockstep.podsWithoutHook" $) }}
-  template: {{- toYaml $installed.spec.template | nindent 4 }}
-  {{- else }}
   template:
     metadata:
       labels:
@@ -56,7 +52,6 @@ spec:
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
     spec: {{- include "lockstep.pod" $set | nindent 6 }}
-  {{- end }}
   volumeClaimTemplates:
     {{- range $claim := list "data" "backups" }}{{ with get $claims $claim }}
     - metadata:
