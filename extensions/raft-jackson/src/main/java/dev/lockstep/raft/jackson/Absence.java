@@ -48,7 +48,7 @@ record Absence(Meaning meaning, @Nullable Object value, boolean omitted, boolean
         // The shape of a key may be incomplete, so this must not create an empty set or map.
         boolean hasEmpty = shape instanceof KeyedShape || shape.empty() != null;
         // Release 0.10 did not see Kotlin's question marks. It omitted an empty "List<T>?", and it
-        // cannot read a state, result or event that omits the null of a "String?".
+        // stored the null of a "String?" in a state, result or event, whose bytes must not change.
         boolean meansNull = annotated || (allowsNull && !hasEmpty);
         // An event is compared between releases, so a new property must not change its bytes.
         boolean omitsNull =
