@@ -219,7 +219,11 @@ class AllGroupsTest {
             groupQueries.add(exchange.getRequestURI().getQuery());
         }
         switch (exchange.getRequestURI().getPath()) {
-            case "/v1/node" -> reply(exchange, 200, "{'cluster':'c','node':'" + node + "'}");
+            case "/v1/node" ->
+                    reply(
+                            exchange,
+                            200,
+                            "{'cluster':'c','version':'0.11.0','node':'" + node + "'}");
             case "/v1/cluster" ->
                     reply(
                             exchange,

@@ -26,11 +26,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs the command against scripted endpoints. */
 class FailureTest {
     private static final String DRAINED = "{'node':'n1','draining':true,'failures':{}}";
-    private static final String NO_FINDINGS = "{'findings':[]}";
 
     private final List<HttpServer> servers = new ArrayList<>();
     private final List<String> posts = new CopyOnWriteArrayList<>();
@@ -106,11 +107,22 @@ class FailureTest {
         return Files.setLastModifiedTime(file, FileTime.fromMillis(0));
     }
 
-    @Test
-    void nodeThatIsTooOldToReportFindingsIsRefusedWithTheWayToUpgrade() throws IOException {
-        String endpoint = serveOneOfTwoGroups("{}");
-        for (String command : List.of("status -e", "doctor -e")) {
-            run(command, endpoint).fails(Exit.REFUSED.code, "Upgrade all hosts to 0.10 first");
+    @ParameterizedTest
+    @CsvSource({"0.10.0, true", "0.11.0, false", "0.12.0-SNAPSHOT, false", "1.0.0, false"})
+    void onlyANodeThatIsTooOldIsRefusedWithTheWayToUpgrade(String release, boolean isTooOld)
+            throws IOException {
+        String endpoint = serve(reply(200, DRAINED));
+        servers.getFirst().removeContext("/v1/node");
+        String info = "{'cluster':'c','node':'n1','version':'" + release + "'}";
+        servers.getFirst().createContext("/v1/node", reply(200, info));
+        if (isTooOld) {
+            for (String command : List.of("status -e", "doctor -e", "drain n1 -e")) {
+                run(command, endpoint)
+                        .fails(Exit.REFUSED.code, release, "Upgrade all hosts to 0.11 first");
+            }
+            assertThat(posts).isEmpty();
+        } else {
+            run("drain n1 -e", endpoint).prints("n1 is drained");
         }
     }
 
@@ -151,32 +163,31 @@ class FailureTest {
 
     @Test
     void backupOfAllGroupsOmitsNone() throws IOException {
-        run("backup --all-groups -e", serveOneOfTwoGroups(NO_FINDINGS), directory)
+        run("backup --all-groups -e", serveOneOfTwoGroups(), directory)
                 .fails(3, "no replica responds for 1 group");
     }
 
     @Test
     void changeThatWouldSkipEveryGroupIsRefused() throws IOException {
-        String endpoint = serveOneOfTwoGroups(NO_FINDINGS);
+        String endpoint = serveOneOfTwoGroups();
         for (String change : List.of("promote typo", "replace typo", "replace typo n5")) {
             run("members " + change + " --all-groups -e", endpoint)
                     .fails(3, "typo is not a member of any group");
         }
     }
 
-    private String serveOneOfTwoGroups(String info) throws IOException {
+    private String serveOneOfTwoGroups() throws IOException {
         HttpServer server =
                 HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         servers.add(server);
-        server.createContext("/v1/node", reply(200, "{'node':'n1','cluster':'c'}"));
+        server.createContext(
+                "/v1/node", reply(200, "{'node':'n1','cluster':'c','version':'0.11.0'}"));
         server.createContext(
                 "/v1/cluster",
                 reply(
                         200,
                         "{'groups':2,'unaskedNodes':[],'unreportedGroups':[],"
-                                + "'nodes':[{'node':'n1','voterIn':1,'info':"
-                                + info
-                                + "}]}"));
+                                + "'nodes':[{'node':'n1','voterIn':1,'info':{'findings':[]}}]}"));
         server.createContext("/v1/groups", reply(200, "{'total':1,'groups':[{'group':'a'}]}"));
         server.start();
         return "localhost:" + server.getAddress().getPort();
@@ -278,7 +289,8 @@ class FailureTest {
     private String serve(HttpServer server, HttpHandler change) {
         servers.add(server);
         String url = "http://localhost:" + server.getAddress().getPort();
-        server.createContext("/v1/node", reply(200, "{'cluster':'c','node':'n1'}"));
+        server.createContext(
+                "/v1/node", reply(200, "{'cluster':'c','version':'0.11.0','node':'n1'}"));
         server.createContext(
                 "/v1/cluster",
                 reply(

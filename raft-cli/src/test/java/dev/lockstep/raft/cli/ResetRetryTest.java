@@ -119,7 +119,7 @@ class ResetRetryTest {
         }
         String json =
                 switch (path) {
-                    case "/v1/node" -> "{'cluster':'c','node':'n1'}";
+                    case "/v1/node" -> "{'cluster':'c','version':'0.11.0','node':'n1'}";
                     case "/v1/cluster" -> "{'groups':1,'nodes':[{'node':'n1'}]}";
                     case "/v1/group" ->
                             exchange.getRequestURI().getQuery().contains("for=")

@@ -26,7 +26,7 @@ class ScriptedShardsTest {
     @BeforeEach
     void start() throws IOException {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        serve("/v1/node", () -> "{'node':'n1','cluster':'c'}");
+        serve("/v1/node", () -> "{'node':'n1','cluster':'c','version':'0.11.0'}");
         serve(
                 "/v1/cluster",
                 () ->

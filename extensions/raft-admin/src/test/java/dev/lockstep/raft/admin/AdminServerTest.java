@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
@@ -19,12 +21,16 @@ import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.TlsOptions;
+import java.io.BufferedReader;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Path;
 import java.security.KeyStore;
@@ -33,6 +39,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.KeyManagerFactory;
@@ -56,19 +63,67 @@ class AdminServerTest {
     private RaftHost.Builder host(AdminServer admin) throws IOException {
         String peer = ports.next("n1");
         ports.letHostsListen();
+        return host("n1", peer).extension(admin);
+    }
+
+    private RaftHost.Builder host(String node, String peers) {
         return RaftHost.builder()
                 .cluster("test")
-                .node("n1")
-                .peers(peer)
-                .storage(FileStorage.in(directory.resolve("data")).withSegmentBytes(4 << 20))
-                .transport(NettyTransport.plaintext())
-                .extension(admin);
+                .node(node)
+                .peers(peers)
+                .storage(FileStorage.in(directory.resolve(node)).withSegmentBytes(4 << 20))
+                .transport(NettyTransport.plaintext());
     }
 
     @Test
     void advertisedNameMayContainUnderscores() throws Exception {
         try (RaftHost host = host(AdminServer.builder().advertise("shop_0:81").build()).start()) {
             assertThat(host.attributes(NodeId.of("n1"))).containsEntry("admin", "http://shop_0:81");
+        }
+    }
+
+    /** A host of 0.10 on a custom transport advertises its endpoint before it is refused. */
+    @Test
+    void reportOfAReleaseThatIsTooOldDoesNotCountAndNamesTheWayToUpgrade() throws Exception {
+        AdminServer admin = AdminServer.builder().build();
+        String peers = ports.next("n1") + "," + ports.next("n2");
+        ports.letHostsListen();
+        AtomicReference<String> report = new AtomicReference<>("");
+        try (ServerSocket endpoint = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+                RaftHost _ = host("n1", peers).extension(admin).start();
+                RaftHost other = host("n2", peers).start()) {
+            Thread.ofVirtual().start(() -> respondToAll(endpoint, report));
+            other.advertise("admin", "http://127.0.0.1:" + endpoint.getLocalPort());
+            String own = get(admin, "/v1/peer/report?for=test/n1").substring("200 ".length());
+            JsonObject json = JsonParser.parseString(own).getAsJsonObject();
+            json.getAsJsonObject("info").addProperty("node", "n2");
+
+            json.getAsJsonObject("info").addProperty("version", "0.11.0");
+            report.set(json.toString());
+            SOON.untilAsserted(() -> assertThat(get(admin, "/v1/cluster")).contains("\"0.11.0\""));
+
+            json.getAsJsonObject("info").addProperty("version", "0.10.0");
+            json.remove("lagUnknown");
+            json.remove("opening");
+            report.set(json.toString());
+            SOON.untilAsserted(
+                    () ->
+                            assertThat(get(admin, "/v1/cluster"))
+                                    .startsWith("200 ")
+                                    .contains("it runs Lockstep 0.10.0", "to 0.11 first"));
+        }
+    }
+
+    private static void respondToAll(ServerSocket server, AtomicReference<String> body) {
+        while (!server.isClosed()) {
+            try (Socket socket = server.accept()) {
+                var in = new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8));
+                in.lines().takeWhile(line -> !line.isEmpty()).forEach(_ -> {});
+                socket.getOutputStream()
+                        .write(("HTTP/1.1 200 OK\r\n\r\n" + body.get()).getBytes(UTF_8));
+            } catch (IOException | UncheckedIOException _) {
+                // The node asks again.
+            }
         }
     }
 

@@ -44,7 +44,7 @@ final class Deletion {
         deletePages(
                 kind,
                 group,
-                after -> new DeleteRequest(group.name, name, prefix, field(all), after),
+                after -> new DeleteRequest(group.name, name, prefix, all, after),
                 output);
     }
 
@@ -55,7 +55,7 @@ final class Deletion {
         return "every " + kind.singular() + (all ? "" : " whose name starts with '" + prefix + "'");
     }
 
-    /** Refuses an empty prefix here too, because a node of 0.10 would delete everything. */
+    /** Requires one selection. An empty prefix is none, because it may be an unset variable. */
     static void requireOne(
             @Nullable String name, @Nullable String prefix, boolean all, String usage) {
         if ((name != null ? 1 : 0) + (prefix != null ? 1 : 0) + (all ? 1 : 0) != 1) {
@@ -66,11 +66,6 @@ final class Deletion {
                     Exit.USAGE,
                     "--prefix is empty, so nothing was deleted; to delete everything, use --all");
         }
-    }
-
-    /** Omits {@code all} unless it is set, because a node refuses a field that it does not know. */
-    static @Nullable Boolean field(boolean all) {
-        return all ? true : null;
     }
 
     /** Sends the request for each position in turn, and prints the total. */

@@ -218,7 +218,7 @@ public final class MapCommand {
                                 key,
                                 expected,
                                 start,
-                                Deletion.field(all && !ended),
+                                all && !ended,
                                 after,
                                 endedBefore),
                 output);

@@ -4,7 +4,7 @@ import dev.lockstep.raft.core.state.Environment;
 
 /**
  * The values of a follower's reported stall that stand for a state, and not for a measured time.
- * Hosts of 0.10 read them, so none may change. {@code wire-format.md} has a row for each.
+ * Hosts of 0.11 read them, so none may change. {@code wire-format.md} has a row for each.
  */
 public final class ReservedStalls {
     /**

@@ -37,7 +37,7 @@ final class PromotionGate {
     /** Bounds the wait for a hash that never ends, which looks like a slow one. */
     static final int MAX_TIMEOUTS = 600;
 
-    /** The exported name covers both waits, because hosts of 0.10 cannot tell them apart. */
+    /** The exported name covers both waits. */
     static final PromotionWait RESTORING_OR_COMPARING = PromotionWait.COMPARING;
 
     final Progress learner;

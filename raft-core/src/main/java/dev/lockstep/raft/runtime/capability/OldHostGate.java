@@ -11,9 +11,9 @@ import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 
 /**
- * Refuses a host that has passed the transport's handshake, but whose attributes show that its
- * release is too old. Its messages are dropped until its connection ends. A host that does not
- * respond is never refused, because a lossy link looks the same.
+ * Refuses a host whose feature level shows that its release is too old, because the handshake of a
+ * custom transport names no release. Its messages are dropped until its connection ends. A host
+ * that does not respond is never refused, because a lossy link looks the same.
  *
  * <p>{@link #refuses} is thread-safe. The other methods are confined to the first core loop.
  */
@@ -39,9 +39,8 @@ public final class OldHostGate {
 
     /** Examines the attributes that a host has sent on its current connection. */
     public void examine(NodeId node, Map<String, String> attributes) {
-        String release = HostCapabilities.in(attributes).release();
-        if (Releases.isTooOld(release)) {
-            Fault fault = Releases.refusal(node.value(), release);
+        if (HostCapabilities.in(attributes).featureLevel() < Releases.OLDEST_LEVEL) {
+            Fault fault = Releases.refusal(node.value(), "");
             refused.put(node, fault);
             report(node, fault);
         }

@@ -19,7 +19,7 @@ public final class ReplyFields {
     static final long INVALID_CODE = 3;
 
     /**
-     * Starts the text of a held-back command. A new reason code would make hosts of 0.10 retry a
+     * Starts the text of a held-back command. A new reason code would make hosts of 0.11 retry a
      * session's command, and block those that follow it.
      */
     private static final String HELD_BACK = "the command is held back";

@@ -27,7 +27,14 @@ class CorruptLinkTest extends LeakChecked {
             try (RawPeer n1 = RawPeer.dial(n2.address())) {
                 Frame.Hello hello =
                         new Frame.Hello(
-                                1, 1, Samples.identity("n1", 1), n2.node, 42, 100, null, "");
+                                1,
+                                1,
+                                Samples.identity("n1", 1),
+                                n2.node,
+                                42,
+                                100,
+                                null,
+                                RawPeer.RELEASE);
                 n1.send(HandshakeFrames.magic(), RawPeer.frame(hello));
                 assertThat(n1.read()).isInstanceOf(Frame.HelloAck.class);
                 n1.sendUnwrapped(ByteBuffer.allocate(12).putInt(~100_000).putInt(100_000).array());

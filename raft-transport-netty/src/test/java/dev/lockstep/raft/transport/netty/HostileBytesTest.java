@@ -230,7 +230,15 @@ class HostileBytesTest extends LeakChecked {
                     peer.send(
                             HandshakeFrames.magic(),
                             RawPeer.frame(
-                                    new Frame.Hello(1, 1, vanishing, n3.node, 1, 10, null, "")));
+                                    new Frame.Hello(
+                                            1,
+                                            1,
+                                            vanishing,
+                                            n3.node,
+                                            1,
+                                            10,
+                                            null,
+                                            RawPeer.RELEASE)));
                     assertThat(peer.read()).isInstanceOf(Frame.HelloAck.class);
                     assertThat(peer.closedByOther()).isTrue();
                 }

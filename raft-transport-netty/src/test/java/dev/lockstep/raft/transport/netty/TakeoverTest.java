@@ -144,7 +144,7 @@ class TakeoverTest {
             net.name("n2", (InetSocketAddress) server.getLocalSocketAddress());
             RawPeer peer = RawPeer.accept(server);
             long challenge = ((Frame.Hello) peer.read()).challenge();
-            peer.acknowledge(EARLIER, challenge, "");
+            peer.acknowledge(EARLIER, challenge, RawPeer.RELEASE);
             host.awaitEvent("connected n2");
             return peer;
         }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param commitP50Millis the median time from append to commit, if it committed anything as leader
  * @param commitP99Millis the 99th percentile of that time
  * @param recent the last few complete seconds, newest first, so that a reader that polls misses
- *     none. A node of 0.10 sends none
+ *     none
  */
 public record Activity(
         long atMillis,
@@ -21,7 +21,7 @@ public record Activity(
         double committedPerSecond,
         @Nullable Double commitP50Millis,
         @Nullable Double commitP99Millis,
-        @Nullable List<Second> recent) {
+        List<Second> recent) {
     /**
      * A node's commits in one second.
      *

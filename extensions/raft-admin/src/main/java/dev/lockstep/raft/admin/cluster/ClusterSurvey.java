@@ -5,6 +5,7 @@ import dev.lockstep.raft.admin.api.Members;
 import dev.lockstep.raft.admin.api.NodeInfo;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.runtime.capability.Releases;
 import dev.lockstep.raft.runtime.capability.ReservedAttributes;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.io.IOException;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -154,6 +156,15 @@ public final class ClusterSurvey {
                 : PeerClient.describe(failure);
     }
 
+    /** The report of a release that is too old lacks fields, and its node is no usable member. */
+    private static NodeReport requireSupported(NodeReport report) {
+        String release = Objects.requireNonNullElse(report.info().version(), "");
+        if (Releases.isTooOld(release)) {
+            throw new IllegalStateException(Releases.refusal("it", release).message());
+        }
+        return report;
+    }
+
     private CompletableFuture<Survey> survey(NodeReport own) {
         NodeInfo self = own.info();
         Set<String> peers = new TreeSet<>(self.connectedPeers());
@@ -173,6 +184,7 @@ public final class ClusterSurvey {
                     self.connectedPeers().contains(peer) ? TIMEOUT : DISCONNECTED_TIMEOUT;
             calls.add(
                     ask(peer, NodeReport.PATH, query, NodeReport.class, timeout)
+                            .thenApply(ClusterSurvey::requireSupported)
                             .handle(
                                     (report, failure) ->
                                             failure == null

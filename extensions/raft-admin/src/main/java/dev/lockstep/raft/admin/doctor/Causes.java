@@ -17,7 +17,7 @@ import java.util.TreeMap;
 
 /**
  * Folds the findings that follow from a missing node under one finding for that node. It recognizes
- * them by their text, because hosts of 0.10 send nothing else. A finding that it does not recognize
+ * them by their text, because hosts of 0.11 send nothing else. A finding that it does not recognize
  * stays in the list.
  */
 public final class Causes {

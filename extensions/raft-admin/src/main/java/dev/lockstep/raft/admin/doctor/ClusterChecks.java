@@ -7,7 +7,6 @@ import static dev.lockstep.raft.model.HostFinding.warning;
 import dev.lockstep.raft.admin.api.OptionsInfo;
 import dev.lockstep.raft.admin.cluster.OptionDifference;
 import dev.lockstep.raft.model.HostFinding;
-import dev.lockstep.raft.runtime.capability.Releases;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -94,20 +93,6 @@ public final class ClusterChecks {
                                 byVersion
                                         .computeIfAbsent(version, unused -> new ArrayList<>())
                                         .add(node));
-        cluster.versions()
-                .forEach(
-                        (node, version) -> {
-                            if (Releases.isTooOld(version)) {
-                                out.add(
-                                        node,
-                                        warning(
-                                                "versions",
-                                                "version "
-                                                        + version
-                                                        + " is too old to run beside this release",
-                                                Releases.HOST_REMEDY));
-                            }
-                        });
         if (byVersion.size() > 1) {
             out.add(
                     null,

@@ -17,7 +17,7 @@ import { visible } from './format.js';
  *   quotas: QuotaInfo[]}} MemoryInfo
  * @typedef {{group: string, name: string, usedBytes: number, limitBytes: number}} QuotaInfo
  * @typedef {{committedPerSecond: number, commitP50Millis?: number, commitP99Millis?: number,
- *   recent?: Second[]}} Activity
+ *   recent: Second[]}} Activity
  * @typedef {{number?: number, committed: number, commitP50Millis?: number, commitP99Millis?: number}} Second
  * @typedef {{atMillis: number, group: string, term: number, leader: string, previousLeader?: string}} Election
  * @typedef {{code: string, group?: string, message: string, remedy: string, active: boolean, atMillis: number,

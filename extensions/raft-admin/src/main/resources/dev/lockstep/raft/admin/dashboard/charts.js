@@ -29,11 +29,11 @@ export function addSample({ nodes }) {
 
 /**
  * Returns a node's seconds since the previous sample. Polls are over a second apart, so the latest alone would miss
- * bursts. A node of 0.10 reports only that one.
+ * bursts.
  * @type {(node: import('./api.js').ClusterNode) => import('./api.js').Second[]}
  */
 function newSeconds({ node, info: { boot, activity } }) {
-  const [latest, ...earlier] = activity.recent ?? [{ ...activity, committed: activity.committedPerSecond }];
+  const [latest, ...earlier] = activity.recent;
   const before = sampled.get(node);
   sampled.set(node, { boot, number: latest.number });
   return [latest, ...earlier.filter(({ number }) => before?.boot === boot && number > before.number)];

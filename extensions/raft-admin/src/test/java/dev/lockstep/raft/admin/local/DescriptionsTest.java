@@ -2,7 +2,6 @@ package dev.lockstep.raft.admin.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.gson.Gson;
 import dev.lockstep.raft.admin.api.PeerInfo;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Membership;
@@ -59,12 +58,6 @@ class DescriptionsTest {
         assertThat(silentFor.apply(0)).matches(peer -> !peer.lagUnknown() && peer.caughtUp());
         assertThat(silentFor.apply(2_000_000_000L))
                 .matches(peer -> peer.lagUnknown() && !peer.caughtUp());
-    }
-
-    @Test
-    void detailFromALeaderWithoutTheFieldStillMarksADeadPeer() {
-        String json = "{node: b, reachable: false, stage: PROBING, match: 0, lagEntries: 1}";
-        assertThat(new Gson().fromJson(json, PeerInfo.class).lagUnknown()).isTrue();
     }
 
     @Test

@@ -34,12 +34,4 @@ class DialerTest {
         close(3);
         assertThat(host.dialsTls).isTrue();
     }
-
-    @Test
-    void onlyRepeatedPlaintextGreetingsAreFinal() {
-        host.dialsTls = true;
-        assertThat(host.isLastAttempt()).isFalse();
-        close(2);
-        assertThat(host.isLastAttempt()).isTrue();
-    }
 }

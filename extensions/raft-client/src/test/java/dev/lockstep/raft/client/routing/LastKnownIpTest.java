@@ -68,7 +68,9 @@ class LastKnownIpTest {
     }
 
     private void answerProbesForTenSeconds() throws Exception {
-        respond(0, new Response.Welcome(2, 2, SETTINGS.cluster(), NodeId.of("n1"), 1 << 20, ""));
+        respond(
+                0,
+                new Response.Welcome(2, 2, SETTINGS.cluster(), NodeId.of("n1"), 1 << 20, "0.11.0"));
         respond(0, new Response.Done());
         for (int i = 0; i < 10 && !isClosed(); i++) {
             CompletableFuture<Response> response = new CompletableFuture<>();

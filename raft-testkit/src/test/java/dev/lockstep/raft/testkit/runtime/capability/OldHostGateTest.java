@@ -15,16 +15,22 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class OldHostGateTest {
     private final SimulatedHosts hosts = new SimulatedHosts();
 
     private static Message asTooOld(Message message) {
+        return withLevel(message, 3); // that of 0.10
+    }
+
+    private static Message withLevel(Message message, int level) {
         if (!(message instanceof AttributesReply reply)) {
             return message;
         }
         Map<String, String> attributes = new TreeMap<>(reply.attributes());
-        attributes.remove("lockstep.supports.transfer");
+        attributes.put("lockstep.feature-level", Integer.toString(level));
         return new AttributesReply(reply.id(), attributes);
     }
 
@@ -63,11 +69,21 @@ class OldHostGateTest {
         assertThat(refusalsOn("n1"))
                 .singleElement()
                 .asString()
-                .contains("n2 runs Lockstep 0.8 or earlier", "Upgrade all hosts to 0.10 first");
+                .contains("n2 runs Lockstep from before 0.11", "Upgrade all hosts to 0.11 first");
 
         start("n2", null);
         assertThat(increment("n1")).isEqualTo(2);
         hosts.pass(60_000);
+        assertThat(refusalsOn("n1")).isEmpty();
+    }
+
+    /** 4 is the level of 0.11. */
+    @ParameterizedTest
+    @ValueSource(ints = {4, 10})
+    void hostOfTheOldestOrALaterReleaseIsNotRefused(int level) {
+        restartSecondHost(message -> withLevel(message, level));
+
+        assertThat(increment("n1")).isEqualTo(2);
         assertThat(refusalsOn("n1")).isEmpty();
     }
 

@@ -63,7 +63,11 @@ public final class MessageFormats {
     }
 
     <M extends Message, W extends com.google.protobuf.Message> void generated(
-            int field, Class<M> type, W prototype, Function<M, W> toWire, Function<W, M> fromWire) {
+            int field,
+            Class<M> type,
+            W prototype,
+            Function<M, W> toWire,
+            GeneratedFormat.Converter<W, M> fromWire) {
         add(field, type, GeneratedFormat.of(prototype, toWire, fromWire));
     }
 

@@ -138,7 +138,7 @@ class AddressesTest extends LeakChecked {
                                     1,
                                     2000,
                                     PeerAddress.parse("n2=n3.test:1"),
-                                    "")));
+                                    RawPeer.RELEASE)));
             assertThat(peer.read()).isInstanceOf(Frame.HelloAck.class);
             n1.awaitEvent("refused n2"); // by n3, which isn't n2
         }
@@ -162,7 +162,7 @@ class AddressesTest extends LeakChecked {
                                 1,
                                 2000,
                                 PeerAddress.parse("n2=n2.test:1"),
-                                ""));
+                                RawPeer.RELEASE));
         byte[] asAnother =
                 new String(hello, ISO_8859_1).replaceFirst("n2", "n9").getBytes(ISO_8859_1);
         try (RawPeer peer = RawPeer.dial(n1.address())) {
@@ -253,7 +253,15 @@ class AddressesTest extends LeakChecked {
                 peer.send(
                         HandshakeFrames.magic(),
                         RawPeer.frame(
-                                new Frame.Hello(1, 1, stranger, n1.node, 1, 2000, nowhere, "")));
+                                new Frame.Hello(
+                                        1,
+                                        1,
+                                        stranger,
+                                        n1.node,
+                                        1,
+                                        2000,
+                                        nowhere,
+                                        RawPeer.RELEASE)));
                 assertThat(peer.read()).isInstanceOf(Frame.HelloAck.class);
             }
         }

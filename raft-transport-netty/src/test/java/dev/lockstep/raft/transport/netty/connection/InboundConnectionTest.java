@@ -59,7 +59,9 @@ class InboundConnectionTest extends LeakChecked {
         accepted.writeInbound(
                 Unpooled.wrappedBuffer(
                         HandshakeFrames.magic(),
-                        RawPeer.frame(new Frame.Hello(1, 1, n2, n1.node(), 42, day, null, ""))));
+                        RawPeer.frame(
+                                new Frame.Hello(
+                                        1, 1, n2, n1.node(), 42, day, null, RawPeer.RELEASE))));
         clock.advanceTimeBy(options.handshakeTimeout().toNanos(), TimeUnit.NANOSECONDS);
         assertThat(clock.runScheduledPendingTasks()).as("nanos to its next look").isPositive();
         accepted.finishAndReleaseAll();
@@ -72,7 +74,9 @@ class InboundConnectionTest extends LeakChecked {
         accepted.writeInbound(
                 Unpooled.wrappedBuffer(
                         HandshakeFrames.magic(),
-                        RawPeer.frame(new Frame.Hello(1, 1, n2, n1.node(), 42, 1000, null, ""))));
+                        RawPeer.frame(
+                                new Frame.Hello(
+                                        1, 1, n2, n1.node(), 42, 1000, null, RawPeer.RELEASE))));
         accepted.freezeTime();
         return accepted;
     }
