@@ -25,7 +25,7 @@
 
     <properties>
         <!-- The latest release. The harness and scripts/latest-release also read this line. -->
-        <lockstep.released>8110d6672e72ae9ea43da0bb2851b1cc8369e4e9</lockstep.released>
+        <lockstep.released>15908d1debedc94eb01aec5fe83dfada0347f60c</lockstep.released>
         <!-- Whole clusters of processes, which have deadlines to keep. -->
         <lockstep.forks>2</lockstep.forks>
         <skipITs>${skipTests}</skipITs>

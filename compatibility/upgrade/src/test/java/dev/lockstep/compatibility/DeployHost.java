@@ -2,13 +2,17 @@ package dev.lockstep.compatibility;
 
 import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.stream.Stream;
 
@@ -18,19 +22,21 @@ import java.util.stream.Stream;
  */
 final class DeployHost {
     private final RaftHost host;
+    private final Path data;
     private final Path stores;
     private final Map<String, StateMachine> machines = new HashMap<>();
 
-    private DeployHost(RaftHost host, Path stores) {
+    private DeployHost(RaftHost host, Path data) {
         this.host = host;
-        this.stores = stores;
+        this.data = data;
+        stores = StoreFiles.beside(data).root();
     }
 
     /** Takes a configuration file, and answers requests on standard input. */
     public static void main(String[] arguments) throws IOException {
         HostConfig config = HostConfig.loader().file(Path.of(arguments[0])).load();
         try (RaftHost host = config.hostBuilder().start()) {
-            var application = new DeployHost(host, StoreFiles.beside(config.directory()).root());
+            var application = new DeployHost(host, config.directory());
             Requests.reply(RaftHost.libraryVersion());
             Requests.serve(application::answer);
         }
@@ -53,6 +59,7 @@ final class DeployHost {
         if (running != null) {
             running.close();
             running.stopped().join();
+            forgetHash(running.id());
         }
         if (machines.get(name) instanceof Orders store) {
             store.close();
@@ -69,6 +76,21 @@ final class DeployHost {
         var unused =
                 host.open(name, Stream.of(voters.split(",")).map(NodeId::new).toList(), machine);
         return "opened";
+    }
+
+    /**
+     * Empties the recorded hash, as a power loss can. The replica would otherwise find a bug by the
+     * check of its own replay, and need no comparison with the other version.
+     */
+    private void forgetHash(GroupId group) {
+        Path file = data.resolve("hash-" + HexFormat.of().toHexDigits(group.key()));
+        try {
+            if (Files.exists(file)) {
+                Files.write(file, new byte[0]);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** A replica that could not be compared is ready too, but has a finding. */

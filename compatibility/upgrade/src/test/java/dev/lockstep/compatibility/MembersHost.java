@@ -43,8 +43,6 @@ final class MembersHost {
             case "resume" -> resume(name);
             case "propose" -> group.renewingSession().propose(Payload.EMPTY).join().asString();
             case "change" -> change(group, words[2], NodeId.of(words[3]));
-            case "swap" -> swap(group, words[2], words[3]);
-            case "lead" -> group.ensureLeader(host.identity().node()).join().value();
             case "member" -> member(group, NodeId.of(words[2]));
             case "standing" -> standing(group);
             default -> throw new IllegalArgumentException("unknown request " + words[0]);
@@ -76,12 +74,6 @@ final class MembersHost {
     private static String change(RaftGroup group, String action, NodeId node) {
         var step = new MembershipChange.Step(MembershipChange.Action.valueOf(action), node);
         group.changeMembers(new MembershipChange(List.of(step), MembershipChange.ANY)).join();
-        return Requests.DONE;
-    }
-
-    private static String swap(RaftGroup group, String added, String removed) {
-        group.changeMembers(MembershipChange.builder().addVoter(added).remove(removed).build())
-                .join();
         return Requests.DONE;
     }
 

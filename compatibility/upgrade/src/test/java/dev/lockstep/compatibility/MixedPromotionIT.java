@@ -9,7 +9,6 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +25,6 @@ import org.junit.jupiter.params.provider.FieldSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class MixedPromotionIT {
     private static final List<String> NODES = List.of("old", "new");
-    private static final String THIRD = "third";
     private static final String LEARNER = "learner.*";
     private static final String COMPARING = "learner COMPARING";
     private static final String DIFFERS = "learner DIFFERS";
@@ -38,18 +36,13 @@ class MixedPromotionIT {
 
     @BeforeAll
     void startCluster(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws Exception {
-        cluster = new MixedCluster(directory, "promotions", MembersHost.class, "old", "new", THIRD);
+        cluster = new MixedCluster(directory, "promotions", MembersHost.class, "old", "new");
         cluster.configure(node -> "proposal-timeout=30s");
         cluster.configure(node -> "transport.max-backoff=400ms");
-        cluster.configure(node -> node.equals(THIRD) ? "election-priority=0" : "");
-        configureLearners("overdue", "proposal-timeout=4s");
-        configureLearners("swap", "proposal-timeout=4s");
         configureLearners("exempt", "compare-state-on-open=false");
         configureLearners("held", "election-priority=0"); // it is a voter at first
         cluster.startWithoutWaiting(Release.version(), "old");
         cluster.startWithoutWaiting(Version.current(), "new");
-        cluster.startWithoutWaiting(Release.version(), THIRD);
-        cluster.host(THIRD).awaitReply();
         assertThat(cluster.host("old").awaitReply())
                 .as("the version of Lockstep")
                 .isNotEqualTo(cluster.host("new").awaitReply());
@@ -98,20 +91,6 @@ class MixedPromotionIT {
         learner.change(Action.ADD_VOTER, VOTER);
     }
 
-    /**
-     * A leader of the release heeds the sign bit of the request's ID, and this version ignores it.
-     */
-    @ParameterizedTest
-    @FieldSource("NODES")
-    void forwardedPromoteSkipsNoComparison(String node) throws Exception {
-        open("overdue", node, Behavior.PAUSES_IN_HASH);
-        learner.change(Action.ADD_LEARNER, LEARNER);
-        learner.awaitRole(COMPARING);
-
-        learner.await("REFUSED: .*the deadline passed.*", "change", "PROMOTE", node);
-        learner.awaitRole(COMPARING);
-    }
-
     /** The learner's hash, and the leader's verdict on it. */
     @ParameterizedTest
     @FieldSource("NODES")
@@ -144,23 +123,6 @@ class MixedPromotionIT {
 
         learner.ask("resume");
         learner.awaitRole(VOTER);
-    }
-
-    @Test
-    void swapThatTheReleaseLeftUnfinishedRemovesNoVoter() throws Exception {
-        open("swap", "new", Behavior.PAUSES_IN_APPLY);
-        RemoteReplica leaving = leader.on(THIRD);
-        leaving.open(Behavior.CORRECT);
-        leaving.change(Action.ADD_VOTER, VOTER);
-        learner.await("REFUSED: .*learner new.*", "swap", "new", THIRD);
-        learner.ask("resume");
-        learner.awaitRole(VOTER);
-        learner.await("new", "lead");
-
-        learner.await("REFUSED: .*setVoters.*", "swap", "new", THIRD);
-
-        leaving.awaitRole(VOTER);
-        assertThat(learner.ask("propose", "")).isEqualTo("2");
     }
 
     /** Opens a group with one command on the other host, and a replica that is no member yet. */

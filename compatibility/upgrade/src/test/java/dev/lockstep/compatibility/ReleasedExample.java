@@ -21,6 +21,8 @@ final class ReleasedExample {
             ".*\\.(ManualSamples|AlertRules|AotCache|ClientOptions|KubernetesManifest|RolloutScript"
                     + "|SystemdUnit)Test|.*\\.examples\\.kv\\.\\w+\\..*";
 
+    private static final String TESTS = ".*(Test|IT)";
+
     private final Path directory;
     private final Path classes;
     private final List<Path> classPath = new ArrayList<>();
@@ -49,7 +51,24 @@ final class ReleasedExample {
 
     /** Runs the tests whose tags match an expression. */
     Program.Result test(String tags) throws IOException, InterruptedException {
-        return junit(classPath, "--scan-class-path=" + classes, "--include-tag=" + tags);
+        String scan = "--scan-class-path=" + classes;
+        return junit(classPath, List.of(scan, "--include-tag=" + tags, "--fail-if-no-tests"));
+    }
+
+    /** Requires that the matching tests pass, except those with the same code in another copy. */
+    void testChanged(String tags, Path copy) throws IOException, InterruptedException {
+        Path tests = Path.of("src/test/java");
+        List<String> selection = new ArrayList<>();
+        for (Path file : ExampleSources.affected(directory, copy)) {
+            String name = file.startsWith(tests) ? className(tests.relativize(file)) : "";
+            if (name.matches(TESTS) && !name.matches(OMITTED)) {
+                selection.add("--select-class=" + name);
+            }
+        }
+        if (!selection.isEmpty()) {
+            selection.add("--include-tag=" + tags);
+            junit(classPath, selection).requireSuccess();
+        }
     }
 
     /** Returns whether changed files compile, and a test class then passes if one is given. */
@@ -63,7 +82,8 @@ final class ReleasedExample {
             return false;
         }
         for (String test : tests) {
-            Program.Result result = junit(path, "--select-class=" + test);
+            Program.Result result =
+                    junit(path, List.of("--select-class=" + test, "--fail-if-no-tests"));
             assertThat(result.output()).as("the run of %s", test).contains("tests failed");
             if (result.exit() == 1) {
                 return false;
@@ -72,7 +92,7 @@ final class ReleasedExample {
         return true;
     }
 
-    private Program.Result junit(List<Path> path, String... selection)
+    private Program.Result junit(List<Path> path, List<String> selection)
             throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of(Version.JAVA, "-ea", "-XX:+UseSerialGC"));
         command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:MetaspaceSize=256m"));
@@ -81,11 +101,10 @@ final class ReleasedExample {
         command.add("-Djunit.jupiter.execution.timeout.default=5m");
         command.addAll(List.of("-cp", Version.join(path)));
         command.addAll(List.of("org.junit.platform.console.ConsoleLauncher", "execute"));
-        command.addAll(
-                List.of("--include-classname=.*(Test|IT)", "--exclude-classname=" + OMITTED));
-        command.addAll(List.of("--fail-if-no-tests", "--disable-ansi-colors", "--details=summary"));
+        command.addAll(List.of("--include-classname=" + TESTS, "--exclude-classname=" + OMITTED));
+        command.addAll(List.of("--disable-ansi-colors", "--details=summary"));
         command.add("--reports-dir=target/reports");
-        command.addAll(List.of(selection));
+        command.addAll(selection);
         return Program.runIn(directory, command);
     }
 

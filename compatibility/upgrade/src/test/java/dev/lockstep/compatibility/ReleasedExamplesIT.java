@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -54,8 +53,12 @@ class ReleasedExamplesIT {
                         .filter(Files::exists)
                         .distinct()
                         .toList();
-        try (Stream<Path> files = Files.list(PATCHES)) {
-            assertThat(files).as("each patch needs a row in CHANGELOG.md").isSubsetOf(patches);
+        if (Files.exists(PATCHES)) {
+            try (Stream<Path> files = Files.list(PATCHES)) {
+                assertThat(files.toList())
+                        .as("each patch needs a row in CHANGELOG.md")
+                        .allMatch(patches::contains);
+            }
         }
         git("init");
         for (Path patch : patches) {
@@ -78,14 +81,13 @@ class ReleasedExamplesIT {
         example(name).test(tags).requireSuccess();
     }
 
-    @Tag("extended")
+    /** The build of today's example has run the others, on the same code. */
     @ParameterizedTest
     @ValueSource(strings = {"bank", "guide", "kv"})
-    void examplePassesItsSlowTests(String name) throws Exception {
-        example(name).test("slow & !long").requireSuccess();
+    void examplePassesItsSlowTestsOfChangedCode(String name) throws Exception {
+        example(name).testChanged("slow & !long", Breaks.ROOT.resolve("examples/" + name));
     }
 
-    @Tag("extended")
     @Test
     void everyPatchIsNeeded() throws Exception {
         for (Path patch : patches) {

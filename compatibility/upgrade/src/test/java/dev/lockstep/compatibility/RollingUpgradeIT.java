@@ -9,7 +9,6 @@ import dev.lockstep.raft.harness.process.ScriptedCluster;
 import dev.lockstep.raft.harness.process.ScriptedNode;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -45,13 +44,7 @@ class RollingUpgradeIT {
         Version released = Release.version();
         // With no log kept before a snapshot, a node that was down must install the snapshot.
         var plan = new ScriptedCluster.Plan("--kept-log-bytes=0", "--segment-bytes=4194304");
-        // The release refuses commands of version 2 at first, unless this n1 advertises them.
-        cluster =
-                ScriptedCluster.start(
-                        directory,
-                        3,
-                        plan,
-                        node -> (node.name().equals("n1") ? current : released).installOn(node));
+        cluster = ScriptedCluster.start(directory, 3, plan, released::installOn);
         nodes = cluster.nodes();
         ScriptedNode n1 = nodes.get(0);
         ScriptedNode n2 = nodes.get(1);
@@ -59,14 +52,13 @@ class RollingUpgradeIT {
         cluster.transferTo(n3);
         load = cluster.startLoad(300); // leaves CPU time for the node that is starting
         load.awaitProgress(nodes, WRITES);
-        assertAcceptsVersion2(n3);
 
+        restart(n1, current, n3);
         restart(n2, current, n3);
         restart(n3, current, n1);
         restart(n1, released, n3);
         restart(n2, released, n3);
         restart(n3, released, n1);
-        restart(n1, current, n3);
 
         assertThat(load.check(nodes).keys()).isPositive();
         assertThat(load.acknowledgedWrites()).isGreaterThan(20 * WRITES);
@@ -83,20 +75,6 @@ class RollingUpgradeIT {
         cluster.start(node);
         cluster.awaitCaughtUp(node);
         load.awaitProgress(nodes, WRITES);
-        assertAcceptsVersion2(node);
-    }
-
-    /** Sends a version 2 write that leaves the keys unchanged. */
-    private static void assertAcceptsVersion2(ScriptedNode node) throws InterruptedException {
-        var outcome = new AtomicReference<Outcome<Object>>();
-        MixedCluster.poll(
-                () -> "COPY on " + node + " ends with " + outcome,
-                () -> {
-                    try (NodeClient client = node.client()) {
-                        outcome.set(client.command("COPY", "missing", "copy"));
-                    }
-                    return outcome.get().equals(new Outcome.Done<>(0L));
-                });
     }
 
     private static void snapshot(List<ScriptedNode> nodes) {

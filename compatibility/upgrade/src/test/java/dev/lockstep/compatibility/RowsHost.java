@@ -16,12 +16,10 @@ import java.util.Map;
 final class RowsHost {
     static final int GROUPS = 4;
 
-    private final Coordination coordination;
     private final JobLocks locks;
     private final TypedClient<String, String, String> client;
 
     private RowsHost(RaftHost host, Coordination coordination, Rows rows) {
-        this.coordination = coordination;
         locks = new JobLocks(coordination);
         Map.of(Counter.GROUP, new Counter(), Catalog.GROUP, new Catalog()).forEach(host::open);
         client = host.open(Rows.GROUP, rows).typed(Rows.CODECS);
@@ -46,7 +44,6 @@ final class RowsHost {
             case "open-session" -> openSession();
             case "add" -> add(words[1], words[2], words[3]);
             case "contents" -> contents();
-            case "latch" -> Boolean.toString(coordination.countDownLatch(words[1]).trySetCount(1));
             case "ensure-leader" ->
                     host.group(Rows.GROUP).ensureLeader(NodeId.of(words[1])).join().toString();
             default -> Boolean.toString(locks.answer(words[0], words[1]));

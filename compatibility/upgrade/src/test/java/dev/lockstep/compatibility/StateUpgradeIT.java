@@ -1,12 +1,17 @@
 package dev.lockstep.compatibility;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -24,6 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
  *   <li>A leader of each version commits with a witness of the other.
  *   <li>Each version's ShedLock provider honors the other's entries.
  *   <li>Each version's {@code status} and {@code doctor} understand all hosts.
+ *   <li>Each version grants the other's request for leadership.
+ *   <li>The release learns this version's feature level, and its admin routes remain.
  *   <li>The release restores a backup set of this version.
  * </ul>
  */
@@ -66,6 +73,11 @@ class StateUpgradeIT {
         for (String node : PAIR) {
             locks.share(node, other(node));
         }
+        for (String node : PAIR) {
+            requestLeadership(node);
+        }
+        awaitStoredFeatureLevels("n2");
+        assertAdminRoutesRemain("n1");
         assertCommandUnderstandsAllHosts(released);
         assertCommandUnderstandsAllHosts(current);
         installSnapshots("n2", released);
@@ -177,6 +189,53 @@ class StateUpgradeIT {
                     .isEqualTo("" + position++);
         }
         assertThat(host.ask("contents")).as(node).isEqualTo(contents);
+    }
+
+    /** Asks for leadership on a follower, which forwards the request. A transfer can time out. */
+    private void requestLeadership(String node) throws InterruptedException {
+        String leader = other(node);
+        var reply = new AtomicReference<String>();
+        MixedCluster.poll(
+                () -> "ensureLeader on " + node + " ends with " + reply,
+                () -> {
+                    if (cluster.host(leader).ask("ensure-leader " + leader).equals(leader)) {
+                        reply.set(cluster.host(node).ask("ensure-leader " + node));
+                    }
+                    return node.equals(reply.get());
+                });
+    }
+
+    /**
+     * The release forwards no read to a leader with a lower level, which only delays the read. The
+     * test therefore looks at what the release has stored of its two peers.
+     */
+    private void awaitStoredFeatureLevels(String node) throws InterruptedException {
+        Path file = cluster.data(node).resolve("capabilities");
+        MixedCluster.poll(
+                () -> file + " lacks the feature level of a peer",
+                () -> {
+                    try {
+                        String stored = Files.readString(file, ISO_8859_1);
+                        return Text.matches(stored, "(feature-level=4)").size() == 2;
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                });
+    }
+
+    /** A GET changes nothing, and a route that takes POST answers it with 405. */
+    private void assertAdminRoutesRemain(String node) throws Exception {
+        String page = Files.readString(Release.source().resolve("docs/reference/admin-api.md"));
+        List<String> routes = Text.matches(page, "`(?:GET|POST) (/v1/[\\w/-]+)`");
+        assertThat(routes).contains("/v1/cluster", "/v1/latches/delete");
+        List<String> gone = new ArrayList<>();
+        for (String route : routes) {
+            if (cluster.get(node, route).statusCode() == 404) {
+                gone.add(route);
+            }
+        }
+        assertThat(cluster.get(node, "/v1/missing").statusCode()).isEqualTo(404);
+        Breaks.assertListed(Breaks.Kind.ROUTE, gone);
     }
 
     /** The exit code of {@code doctor} depends on the machine. */
