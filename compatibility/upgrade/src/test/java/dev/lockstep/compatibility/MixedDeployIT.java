@@ -73,7 +73,7 @@ class MixedDeployIT {
                         line -> line.matches(".*(replicas differ|STATE_DIVERGED|STATES_DIFFER).*"));
         for (String node : PAIR) {
             haltByVerdict(node);
-            holdForEveryBug(node);
+            holdForBugs(node);
         }
 
         cluster.kill("n1", "n2");
@@ -104,13 +104,18 @@ class MixedDeployIT {
         group.deploy(other(node), original(Bug.NONE), ACCEPTED); // the leader has the new types
     }
 
-    /** A part that the versions name differently is left out silently, so each gets a bug. */
-    private void holdForEveryBug(String node) throws Exception {
+    /**
+     * A part that the versions name differently is left out silently, so each gets a bug. Either
+     * version would leave it out, so each host takes every other bug.
+     */
+    private void holdForBugs(String node) throws Exception {
         Group group = pairOf(node);
         group.deploy(node, original(Bug.NESTED_SET), HELD);
         for (Bug bug : EnumSet.complementOf(EnumSet.of(Bug.NONE))) {
-            group.deploy(node, changed(Bug.NONE), ACCEPTED);
-            group.deploy(node, changed(bug), HELD);
+            if (bug.ordinal() % PAIR.size() == PAIR.indexOf(node)) {
+                group.deploy(node, changed(Bug.NONE), ACCEPTED);
+                group.deploy(node, changed(bug), HELD);
+            }
         }
         // The held replica stores this entry after it has recorded the difference.
         assertThat(group.ask(other(node), "propose", "0")).isEqualTo(USERS);

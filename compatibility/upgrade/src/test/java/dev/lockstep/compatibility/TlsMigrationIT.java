@@ -13,9 +13,10 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Moves a cluster from plaintext to TLS in three rolling restarts. At first n1 and n3 run the
- * release and n2 runs this version. Each restart gives a host the other version, so both versions
- * run at every step.
+ * Performs the last rolling restart of a migration to TLS, which closes the ports to plaintext. At
+ * first n1 and n3 run the release and n2 runs this version. Each restart gives a host the other
+ * version, so the versions always use TLS with each other. The starter's {@code TlsMigrationTest}
+ * performs all three restarts on one version.
  *
  * <p>Each host is killed as the leader, while the other hosts and a remote client of each version
  * have commands in flight in renewing sessions. Every command must be applied once and in order,
@@ -43,16 +44,15 @@ class TlsMigrationIT {
 
     @Test
     void sessionsSurviveAMixedMigrationToTls() throws Exception {
-        startInPlaintext();
         createCertificate("peers");
         createCertificate("clients");
+        String tls = keyStore("tls", "peers") + keyStore("client-server.tls", "clients");
+        start(
+                tls
+                        + "transport.plaintext=true\nclient-server.plaintext=true\ntls-migration=dial-tls");
         startClient("released-client", released);
         startClient("current-client", Version.current());
-        String tls = keyStore("tls", "peers") + keyStore("client-server.tls", "clients");
-        String both = tls + "transport.plaintext=true\nclient-server.plaintext=true\n";
-        roll(both + "tls-migration=dial-plaintext", 2);
-        roll(both + "tls-migration=dial-tls", 2);
-        roll(tls, 0);
+        roll(tls);
         startWriting(NODES);
         stopWriting(NODES);
         for (String node : NODES) {
@@ -60,22 +60,23 @@ class TlsMigrationIT {
         }
     }
 
-    private void startInPlaintext() throws Exception {
+    private void start(String settings) throws Exception {
         released = Release.version();
         cluster = new MixedCluster(directory, "tls", TallyHost.class, "n1", "n2", "n3");
         cluster.configure(node -> "proposal-timeout=50s");
         cluster.configure(node -> "transport.max-backoff=400ms"); // shortens each restart
-        cluster.configure(node -> security.getOrDefault(node, ""));
+        cluster.configure(node -> security.getOrDefault(node, settings));
         for (String node : NODES) {
             cluster.startWithoutWaiting(node.equals("n2") ? Version.current() : released, node);
         }
         for (String node : NODES) {
             cluster.awaitReady(node);
+            await(node, "plaintext-ports", "2");
         }
     }
 
     /** The commands that are in flight when a leader is killed must end under the next one. */
-    private void roll(String settings, int plaintextPorts) throws Exception {
+    private void roll(String settings) throws Exception {
         for (String node : NODES) {
             List<String> others = NODES.stream().filter(each -> !each.equals(node)).toList();
             await(node, "ensure-leader " + node, node);
@@ -86,7 +87,7 @@ class TlsMigrationIT {
             cluster.startWithoutWaiting(wasReleased ? Version.current() : released, node);
             stopWriting(others);
             cluster.awaitReady(node);
-            await(node, "plaintext-ports", Integer.toString(plaintextPorts));
+            await(node, "plaintext-ports", "0");
         }
     }
 
