@@ -50,6 +50,16 @@ class Journal implements StateMachine {
         text = in.readUTF();
     }
 
+    /** A release that appends one character too many. */
+    static final class Faulty extends Journal {
+        @Override
+        public Payload apply(Command command) {
+            Payload result = super.apply(command);
+            text += "!";
+            return result;
+        }
+    }
+
     /** Keeps the text in the first line of a file, and a note in each further line. */
     static final class Durable extends Journal implements DurableStateMachine {
         private final Path file;

@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class RecordedDataIT {
     private static final Path RECORDED = Path.of("recorded");
     private static final String HOSTS = "hosts";
+    private static final String HOSTS_ONLY = "hosts: ";
     private static final String ANSWER = " => ";
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -71,7 +72,11 @@ class RecordedDataIT {
         }
         try (Deployment deployment = deploy(name, directory.resolve(HOSTS), cluster)) {
             for (int i = 1; i < lines.size(); i++) {
-                String[] step = lines.get(i).split(ANSWER, 2);
+                String line = lines.get(i);
+                if (line.startsWith(HOSTS_ONLY)) {
+                    line = part.equals(HOSTS) ? line.substring(HOSTS_ONLY.length()) : "";
+                }
+                String[] step = line.split(ANSWER, 2);
                 if (!step[0].isEmpty() && !step[0].startsWith("#")) {
                     assertThat(deployment.perform(step[0]))
                             .as("%s of %s, line %d: %s", part, name, i + 1, step[0])
@@ -95,7 +100,7 @@ class RecordedDataIT {
                 : new LibraryDeployment(hosts, cluster);
     }
 
-    /** Restores a backup set, or a directory of single backups. */
+    /** Restores a backup set, or a directory of sets or single backups. */
     private void restore(Path backups, String cluster, boolean isBank) throws IOException {
         for (String node : isBank ? BankDeployment.NODES : List.of("n1")) {
             Path host = Files.createDirectories(directory.resolve(HOSTS).resolve(node));
