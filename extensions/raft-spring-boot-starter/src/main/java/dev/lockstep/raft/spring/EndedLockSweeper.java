@@ -66,7 +66,7 @@ final class EndedLockSweeper {
     /** The prefixes whose size is being read, or whose sweep is scheduled or running. */
     private final Set<String> busyPrefixes = ConcurrentHashMap.newKeySet();
 
-    /** Fair, so that a refused lock waits for one scan. A monitor would pin a virtual thread. */
+    /** Fair, so that a refused lock waits for one scan. */
     private final ReentrantLock sweeping = new ReentrantLock(true);
 
     private volatile long sweepNanos;

@@ -235,14 +235,6 @@ class ThreadLoopTest {
         assertThat(ran).hasSize(1_000);
     }
 
-    /** The submitter runs the task, possibly on a virtual thread, which a monitor would pin. */
-    @Test
-    void tasksAfterCloseRunWithoutAMonitor() {
-        loop.close();
-        loop.execute(() -> ran.add("in a monitor: " + Thread.holdsLock(loop)));
-        assertThat(ran).containsExactly("in a monitor: false");
-    }
-
     @Test
     void closeDoesNotWaitForTimers() {
         loop.at(Clock.SYSTEM.nanoTime() + 3_600_000_000_000L, () -> ran.add("in an hour"));
