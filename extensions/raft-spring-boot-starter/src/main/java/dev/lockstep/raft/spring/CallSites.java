@@ -1,18 +1,49 @@
 package dev.lockstep.raft.spring;
 
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.CodeModel;
+import java.lang.classfile.Instruction;
+import java.lang.classfile.Label;
+import java.lang.classfile.Opcode;
+import java.lang.classfile.TypeKind;
+import java.lang.classfile.constantpool.MemberRefEntry;
+import java.lang.classfile.constantpool.MethodHandleEntry;
+import java.lang.classfile.instruction.ArrayLoadInstruction;
+import java.lang.classfile.instruction.ArrayStoreInstruction;
+import java.lang.classfile.instruction.BranchInstruction;
+import java.lang.classfile.instruction.ConstantInstruction;
+import java.lang.classfile.instruction.ConvertInstruction;
+import java.lang.classfile.instruction.DiscontinuedInstruction.JsrInstruction;
+import java.lang.classfile.instruction.DiscontinuedInstruction.RetInstruction;
+import java.lang.classfile.instruction.FieldInstruction;
+import java.lang.classfile.instruction.IncrementInstruction;
+import java.lang.classfile.instruction.InvokeDynamicInstruction;
+import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.classfile.instruction.LabelTarget;
+import java.lang.classfile.instruction.LoadInstruction;
+import java.lang.classfile.instruction.LookupSwitchInstruction;
+import java.lang.classfile.instruction.MonitorInstruction;
+import java.lang.classfile.instruction.NewMultiArrayInstruction;
+import java.lang.classfile.instruction.NewObjectInstruction;
+import java.lang.classfile.instruction.NewPrimitiveArrayInstruction;
+import java.lang.classfile.instruction.NewReferenceArrayInstruction;
+import java.lang.classfile.instruction.NopInstruction;
+import java.lang.classfile.instruction.OperatorInstruction;
+import java.lang.classfile.instruction.ReturnInstruction;
+import java.lang.classfile.instruction.StackInstruction;
+import java.lang.classfile.instruction.StoreInstruction;
+import java.lang.classfile.instruction.SwitchCase;
+import java.lang.classfile.instruction.TableSwitchInstruction;
+import java.lang.classfile.instruction.ThrowInstruction;
+import java.lang.classfile.instruction.TypeCheckInstruction;
+import java.lang.constant.MethodTypeDesc;
+import java.lang.invoke.MethodHandleInfo;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
-import org.springframework.asm.Handle;
-import org.springframework.asm.Label;
-import org.springframework.asm.MethodVisitor;
-import org.springframework.asm.Opcodes;
-import org.springframework.asm.SpringAsmInfo;
-import org.springframework.asm.Type;
 import org.springframework.util.StringUtils;
 
 /**
@@ -20,19 +51,12 @@ import org.springframework.util.StringUtils;
  * operand stack. An origin is {@code #0} for local variable 0 at the method's start, {@code #1.id}
  * for a field or getter, {@code 'text'} for a constant, or {@link #UNKNOWN}.
  */
-final class CallSites extends MethodVisitor {
+final class CallSites {
     static final String UNKNOWN = "?";
 
     private static final Pattern BOXING =
             Pattern.compile(
                     "java/lang/(Long\\.(valueOf\\(J|longValue)|Integer\\.(valueOf\\(I|intValue)).*");
-
-    /** The growth of the stack in slots, plus 4, for each opcode below 200 that has a fixed one. */
-    private static final String GROWTH =
-            "45555555566555665544456565444444444444444444443434"
-                    + "33333232344444444444444444444101011113244444443232"
-                    + "32323232323232324444333333323232454533445534344413"
-                    + "31133333322222222444444444444444444445444444334433";
 
     /**
      * A call, or the creation of a lambda or method reference.
@@ -41,15 +65,35 @@ final class CallSites extends MethodVisitor {
      */
     record Call(String owner, String signature, boolean isVirtual, List<String> slots) {}
 
-    final List<Call> calls = new ArrayList<>();
+    private final List<Call> calls = new ArrayList<>();
     private final Map<Label, Map<Integer, String>> storedAtLabel = new HashMap<>();
     private Map<Integer, String> stored = new HashMap<>();
     private final Map<Label, List<String>> atLabel = new HashMap<>();
     private List<String> stack = new ArrayList<>();
     private boolean isReachable = true;
 
-    CallSites() {
-        super(SpringAsmInfo.ASM_VERSION);
+    private CallSites() {}
+
+    static List<Call> in(CodeModel code) {
+        CallSites sites = new CallSites();
+        code.exceptionHandlers()
+                .forEach(
+                        each ->
+                                sites.atLabel.put(
+                                        each.handler(), new ArrayList<>(List.of(UNKNOWN))));
+        for (CodeElement element : code) {
+            if (element instanceof LabelTarget target) {
+                sites.arriveAt(target.label());
+            } else if (element instanceof Instruction instruction) {
+                sites.follow(instruction);
+            }
+        }
+        return sites.calls;
+    }
+
+    /** Returns the slots that the parameters take, without a receiver. */
+    static int slotsOf(MethodTypeDesc type) {
+        return type.parameterList().stream().mapToInt(each -> TypeKind.from(each).slotSize()).sum();
     }
 
     /** Returns the property that a field or a method without parameters stands for. */
@@ -68,151 +112,156 @@ final class CallSites extends MethodVisitor {
         stack.addAll(Collections.nCopies(slots, origin));
     }
 
-    private void grow(int opcode) {
-        int growth = GROWTH.charAt(opcode) - '4';
-        pop(Math.max(0, -growth));
-        push(Math.max(0, growth), UNKNOWN);
+    /** Replaces operands with a result of unknown origin. */
+    private void compute(int operandSlots, int resultSlots) {
+        pop(operandSlots);
+        push(resultSlots, UNKNOWN);
     }
 
-    private void replaceTop() {
-        push(pop(1).size(), UNKNOWN);
-    }
-
-    @Override
-    public void visitInsn(int opcode) {
-        if (opcode >= Opcodes.DUP && opcode <= Opcodes.DUP2_X2) {
-            List<String> copied = pop(opcode < Opcodes.DUP2 ? 1 : 2);
-            List<String> below = pop((opcode - Opcodes.DUP) % 3);
-            List.of(copied, below, copied).forEach(stack::addAll);
-        } else if (opcode == Opcodes.SWAP) {
-            List.of(pop(1), pop(1)).forEach(stack::addAll);
-        } else if ((opcode >= Opcodes.IRETURN && opcode <= Opcodes.RETURN)
-                || opcode == Opcodes.ATHROW) {
-            isReachable = false;
-        } else {
-            grow(opcode);
-            if ((opcode >= Opcodes.IALOAD && opcode <= Opcodes.SALOAD)
-                    || (opcode >= Opcodes.IADD && opcode <= Opcodes.DCMPG)
-                    || opcode == Opcodes.ARRAYLENGTH) {
-                replaceTop();
+    private void follow(Instruction instruction) {
+        switch (instruction) {
+            case LoadInstruction load ->
+                    push(
+                            load.typeKind().slotSize(),
+                            stored.getOrDefault(load.slot(), "#" + load.slot()));
+            case StoreInstruction store ->
+                    stored.put(store.slot(), popValue(store.typeKind().slotSize()));
+            case IncrementInstruction increment -> stored.put(increment.slot(), UNKNOWN);
+            case ConstantInstruction constant ->
+                    push(
+                            constant.typeKind().slotSize(),
+                            constant.constantValue() instanceof String text
+                                    ? "'" + text + "'"
+                                    : UNKNOWN);
+            case FieldInstruction field -> access(field);
+            case InvokeInstruction call -> invoke(call);
+            case InvokeDynamicInstruction lambda -> capture(lambda);
+            case StackInstruction _ -> rearrange(instruction.opcode());
+            case OperatorInstruction operator -> operate(operator);
+            case ConvertInstruction convert when convert.opcode() == Opcode.I2L ->
+                    push(2, popValue(1));
+            case ConvertInstruction convert ->
+                    compute(convert.fromType().slotSize(), convert.toType().slotSize());
+            case TypeCheckInstruction check when check.opcode() == Opcode.CHECKCAST -> {}
+            case TypeCheckInstruction _,
+                    NewPrimitiveArrayInstruction _,
+                    NewReferenceArrayInstruction _ ->
+                    compute(1, 1);
+            case NewObjectInstruction _ -> compute(0, 1);
+            case NewMultiArrayInstruction array -> compute(array.dimensions(), 1);
+            case ArrayLoadInstruction load -> compute(2, load.typeKind().slotSize());
+            case ArrayStoreInstruction store -> pop(2 + store.typeKind().slotSize());
+            case MonitorInstruction _ -> pop(1);
+            case BranchInstruction branch -> branch(branch);
+            case TableSwitchInstruction table -> select(table.cases(), table.defaultTarget());
+            case LookupSwitchInstruction lookup -> select(lookup.cases(), lookup.defaultTarget());
+            case JsrInstruction subroutine -> {
+                push(1, UNKNOWN);
+                flowTo(subroutine.target());
+                pop(1);
             }
+            case ReturnInstruction _, ThrowInstruction _, RetInstruction _ -> isReachable = false;
+            case NopInstruction _ -> {}
+            default -> throw new AssertionError(instruction);
         }
     }
 
-    @Override
-    public void visitIntInsn(int opcode, int operand) {
-        grow(opcode);
-        replaceTop();
+    private String popValue(int slots) {
+        return pop(slots).stream().findFirst().orElse(UNKNOWN);
     }
 
-    @Override
-    public void visitVarInsn(int opcode, int variable) {
-        int growth = GROWTH.charAt(opcode) - '4';
-        push(Math.max(0, growth), stored.getOrDefault(variable, "#" + variable));
-        if (growth < 0) {
-            stored.put(variable, pop(-growth).stream().findFirst().orElse(UNKNOWN));
-        }
-    }
-
-    @Override
-    public void visitIincInsn(int variable, int increment) {
-        stored.put(variable, UNKNOWN);
-    }
-
-    @Override
-    public void visitLdcInsn(Object value) {
-        push(
-                value instanceof Long || value instanceof Double ? 2 : 1,
-                value instanceof String text ? "'" + text + "'" : UNKNOWN);
-    }
-
-    @Override
-    public void visitTypeInsn(int opcode, String type) {
-        if (opcode != Opcodes.CHECKCAST) {
-            visitIntInsn(opcode, 0);
-        }
-    }
-
-    @Override
-    public void visitMultiANewArrayInsn(String descriptor, int dimensions) {
-        pop(dimensions);
-        push(1, UNKNOWN);
-    }
-
-    @Override
-    public void visitFieldInsn(int opcode, String owner, String name, String descriptor) {
-        int size = Type.getType(descriptor).getSize();
+    private void rearrange(Opcode opcode) {
         switch (opcode) {
-            case Opcodes.GETSTATIC -> push(size, UNKNOWN);
-            case Opcodes.GETFIELD -> push(size, String.join("", pop(1)) + "." + name);
-            case Opcodes.PUTSTATIC -> pop(size);
+            case POP -> pop(1);
+            case POP2 -> pop(2);
+            case DUP -> duplicate(1, 0);
+            case DUP_X1 -> duplicate(1, 1);
+            case DUP_X2 -> duplicate(1, 2);
+            case DUP2 -> duplicate(2, 0);
+            case DUP2_X1 -> duplicate(2, 1);
+            case DUP2_X2 -> duplicate(2, 2);
+            default -> stack.addAll(pop(2).reversed());
+        }
+    }
+
+    private void duplicate(int slots, int depth) {
+        List<String> copied = pop(slots);
+        List.of(copied, pop(depth), copied).forEach(stack::addAll);
+    }
+
+    private void operate(OperatorInstruction operator) {
+        int size = operator.typeKind().slotSize();
+        switch (operator.opcode()) {
+            case ARRAYLENGTH, INEG, LNEG, FNEG, DNEG -> compute(size, size);
+            case LSHL, LSHR, LUSHR -> compute(size + 1, size);
+            case LCMP, FCMPL, FCMPG, DCMPL, DCMPG -> compute(2 * size, 1);
+            default -> compute(2 * size, size);
+        }
+    }
+
+    private void access(FieldInstruction field) {
+        int size = TypeKind.from(field.typeSymbol()).slotSize();
+        switch (field.opcode()) {
+            case GETSTATIC -> push(size, UNKNOWN);
+            case GETFIELD -> push(size, popValue(1) + "." + field.name().stringValue());
+            case PUTSTATIC -> pop(size);
             default -> pop(size + 1);
         }
     }
 
-    @Override
-    public void visitMethodInsn(
-            int opcode, String owner, String name, String descriptor, boolean isInterface) {
-        boolean isStatic = opcode == Opcodes.INVOKESTATIC;
-        List<String> slots =
-                pop((Type.getArgumentsAndReturnSizes(descriptor) >> 2) - (isStatic ? 1 : 0));
-        calls.add(
-                new Call(
-                        owner,
-                        name + descriptor,
-                        !isStatic && opcode != Opcodes.INVOKESPECIAL,
-                        slots));
+    private void invoke(InvokeInstruction invoke) {
+        boolean isStatic = invoke.opcode() == Opcode.INVOKESTATIC;
+        List<String> slots = pop(slotsOf(invoke.typeSymbol()) + (isStatic ? 0 : 1));
+        Call call =
+                add(invoke.method(), !isStatic && invoke.opcode() != Opcode.INVOKESPECIAL, slots);
         String result = UNKNOWN;
-        if (!slots.isEmpty() && BOXING.matcher(owner + "." + name + descriptor).matches()) {
-            result = slots.get(0);
+        if (!slots.isEmpty() && BOXING.matcher(call.owner() + "." + call.signature()).matches()) {
+            result = slots.getFirst();
         } else if (!isStatic && slots.size() == 1) {
-            result = slots.get(0) + "." + property(name);
+            result = slots.getFirst() + "." + property(invoke.name().stringValue());
         }
-        push(Type.getReturnType(descriptor).getSize(), result);
+        push(TypeKind.from(invoke.typeSymbol().returnType()).slotSize(), result);
     }
 
-    @Override
-    public void visitInvokeDynamicInsn(
-            String name, String descriptor, Handle factory, Object... arguments) {
-        List<String> captured = pop((Type.getArgumentsAndReturnSizes(descriptor) >> 2) - 1);
-        for (Object argument : arguments) {
-            if (argument instanceof Handle to) {
+    private void capture(InvokeDynamicInstruction lambda) {
+        List<String> captured = pop(slotsOf(lambda.typeSymbol()));
+        for (var argument : lambda.invokedynamic().bootstrap().arguments()) {
+            if (argument instanceof MethodHandleEntry to) {
                 boolean isVirtual =
-                        to.getTag() == Opcodes.H_INVOKEVIRTUAL
-                                || to.getTag() == Opcodes.H_INVOKEINTERFACE;
-                calls.add(
-                        new Call(to.getOwner(), to.getName() + to.getDesc(), isVirtual, captured));
+                        to.kind() == MethodHandleInfo.REF_invokeVirtual
+                                || to.kind() == MethodHandleInfo.REF_invokeInterface;
+                add(to.reference(), isVirtual, captured);
             }
         }
-        push(Type.getReturnType(descriptor).getSize(), UNKNOWN);
+        push(TypeKind.from(lambda.typeSymbol().returnType()).slotSize(), UNKNOWN);
     }
 
-    @Override
-    public void visitJumpInsn(int opcode, Label target) {
-        grow(opcode);
-        flowTo(target);
-        isReachable = opcode != Opcodes.GOTO;
+    private Call add(MemberRefEntry callee, boolean isVirtual, List<String> slots) {
+        String signature = callee.name().stringValue() + callee.type().stringValue();
+        calls.add(new Call(callee.owner().asInternalName(), signature, isVirtual, slots));
+        return calls.getLast();
     }
 
-    @Override
-    public void visitTableSwitchInsn(int min, int max, Label other, Label... cases) {
-        visitLookupSwitchInsn(other, null, cases);
+    private void branch(BranchInstruction branch) {
+        int operands =
+                switch (branch.opcode()) {
+                    case GOTO, GOTO_W -> 0;
+                    case IFEQ, IFNE, IFLT, IFGE, IFGT, IFLE, IFNULL, IFNONNULL -> 1;
+                    default -> 2;
+                };
+        pop(operands);
+        flowTo(branch.target());
+        isReachable = operands > 0;
     }
 
-    @Override
-    public void visitLookupSwitchInsn(Label other, int @Nullable [] keys, Label[] cases) {
+    private void select(List<SwitchCase> cases, Label other) {
         pop(1);
-        List.of(cases).forEach(this::flowTo);
-        visitJumpInsn(Opcodes.GOTO, other);
+        cases.forEach(each -> flowTo(each.target()));
+        flowTo(other);
+        isReachable = false;
     }
 
-    @Override
-    public void visitTryCatchBlock(Label start, Label end, Label handler, @Nullable String type) {
-        atLabel.put(handler, new ArrayList<>(List.of(UNKNOWN)));
-    }
-
-    @Override
-    public void visitLabel(Label label) {
+    private void arriveAt(Label label) {
         if (isReachable) {
             flowTo(label);
         }

@@ -4,15 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.io.IOException;
-import java.util.ArrayList;
+import java.io.InputStream;
+import java.lang.classfile.ClassFile;
 import java.util.List;
 import java.util.concurrent.Executor;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.asm.ClassReader;
-import org.springframework.asm.ClassVisitor;
-import org.springframework.asm.MethodVisitor;
-import org.springframework.asm.SpringAsmInfo;
 import org.springframework.beans.BeanUtils;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 
@@ -75,6 +72,30 @@ class CallsOnThisTest {
         public void stripped(String item) {
             item = item.strip();
             sell(item);
+        }
+    }
+
+    static class Bank {
+        @WithLock(key = "'account/' + #p0")
+        public void charge(long account) {}
+    }
+
+    static class WithAComputedNumber extends Bank {
+        @WithLock(key = "'account/' + #p0")
+        public void chargeNext(long account) {
+            charge(account + 1);
+        }
+    }
+
+    static class WithTheSameNumber extends Bank {
+        @WithLock(key = "'account/' + #p0")
+        public void widened(int account) {
+            charge(account);
+        }
+
+        @WithLock(key = "'account/' + #p0")
+        public void unboxed(Long account) {
+            charge(account);
         }
     }
 
@@ -160,6 +181,7 @@ class CallsOnThisTest {
                 BesideAProxy.class,
                 WithAnotherArgument.class,
                 WithAChangedArgument.class,
+                WithAComputedNumber.class,
                 InADefaultMethod.class,
                 InAnInheritedDefaultMethod.class,
                 ThroughAVariable.class
@@ -169,7 +191,13 @@ class CallsOnThisTest {
     }
 
     @ParameterizedTest
-    @ValueSource(classes = {OnOthers.class, WithTheSameKey.class, Overriding.class})
+    @ValueSource(
+            classes = {
+                OnOthers.class,
+                WithTheSameKey.class,
+                WithTheSameNumber.class,
+                Overriding.class
+            })
     void harmlessCallIsAccepted(Class<?> bean) {
         assertThat(failureOf(bean)).hasMessageContaining("there is no Coordination bean");
     }
@@ -188,23 +216,12 @@ class CallsOnThisTest {
                 "java.util.Formatter$FormatSpecifier"
             })
     void stackIsFollowedThroughAnyCode(String name) throws IOException {
-        List<CallSites> methods = new ArrayList<>();
-        new ClassReader(name)
-                .accept(
-                        new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
-                            @Override
-                            public MethodVisitor visitMethod(
-                                    int access,
-                                    String method,
-                                    String descriptor,
-                                    String generic,
-                                    String[] thrown) {
-                                methods.add(new CallSites());
-                                return methods.get(methods.size() - 1);
-                            }
-                        },
-                        ClassReader.SKIP_DEBUG);
-        assertThat(methods).flatMap(method -> method.calls).isNotEmpty();
+        try (InputStream in =
+                ClassLoader.getSystemResourceAsStream(name.replace('.', '/') + ".class")) {
+            assertThat(ClassFile.of().parse(in.readAllBytes()).methods())
+                    .flatMap(method -> method.code().map(CallSites::in).orElse(List.of()))
+                    .isNotEmpty();
+        }
     }
 
     private static Throwable failureOf(Class<?> bean) {
