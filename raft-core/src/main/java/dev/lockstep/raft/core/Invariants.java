@@ -10,6 +10,7 @@ import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.ReplicaId;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the core after every step when assertions are enabled: both the current state and its
@@ -20,6 +21,11 @@ final class Invariants {
     private final RoleManager roles;
     private HardState hardStateBefore;
     private long committedBefore;
+    private long committedTermBefore;
+    private long appliedBefore;
+    private long baseBefore;
+    private @Nullable Leader leaderBefore;
+    private long lastIndexBefore;
     private long dispatchedBefore;
 
     Invariants(RaftState state, RoleManager roles) {
@@ -57,11 +63,26 @@ final class Invariants {
         long committed = state.commits.committed();
         assert committed >= committedBefore
                 : "commit went back from " + committedBefore + " to " + committed;
+        long base = state.log.base().index();
+        assert base >= baseBefore : "the log's base went back from " + baseBefore + " to " + base;
+        assert committedBefore < base || state.log.termAt(committedBefore) == committedTermBefore
+                : "committed entry " + committedBefore + " was replaced";
+        long applied = state.commits.applied();
+        assert applied >= appliedBefore
+                : "applied index went back from " + appliedBefore + " to " + applied;
+        long last = state.log.lastIndex();
+        assert roles.current() != leaderBefore || last >= lastIndexBefore
+                : "a leader's last index went back from " + lastIndexBefore + " to " + last;
         long handed = state.commits.dispatched();
         assert handed >= dispatchedBefore
                 : "dispatched index went back from " + dispatchedBefore + " to " + handed;
         hardStateBefore = hardState;
         committedBefore = committed;
+        committedTermBefore = state.log.termAt(committed);
+        baseBefore = base;
+        appliedBefore = applied;
+        leaderBefore = roles.current() instanceof Leader leader ? leader : null;
+        lastIndexBefore = last;
         dispatchedBefore = handed;
     }
 
@@ -77,6 +98,11 @@ final class Invariants {
                 : "durable " + state.disk.durableIndex() + " of " + state.log.last();
         assert state.log.last().term() <= state.terms.current()
                 : "last entry " + state.log.last() + " in term " + state.terms.current();
+        assert state.log.cacheFrom() <= state.log.lastIndex() + 1
+                : "cached from " + state.log.cacheFrom() + " of " + state.log.last();
+        assert state.configurations.isEmpty()
+                        || state.configurations.current().index() <= state.log.lastIndex()
+                : state.configurations.current() + " is after " + state.log.last();
     }
 
     private void leadership(Leader leader) {
@@ -88,6 +114,13 @@ final class Invariants {
                 : state.env.self() + " leads without its own vote: " + state.terms.hardState();
         assert state.log.last().term() == state.terms.current()
                 : "a leader's log ends at " + state.log.last();
+        long uncommitted = leader.uncommittedBytes();
+        assert (uncommitted == 0) == (state.commits.committed() == state.log.lastIndex())
+                : uncommitted
+                        + " bytes are uncommitted after "
+                        + state.commits.committed()
+                        + " of "
+                        + state.log.last();
         assert !leader.isQuiescent() || state.commits.committed() == state.log.lastIndex()
                 : state.env.self()
                         + " is quiescent with "

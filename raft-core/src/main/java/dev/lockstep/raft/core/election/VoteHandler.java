@@ -86,6 +86,8 @@ public final class VoteHandler {
             }
             transitions.becomeFollower(request.term());
         }
+        assert request.term() == terms.current()
+                : request + " is decided in term " + terms.current();
         // The vote rule (§3.4, §3.6.1). A promise to a leader with a lease yields to a transfer.
         boolean granted =
                 terms.hardState().mayVoteFor(from)

@@ -80,6 +80,10 @@ public final class ReadHandler {
     }
 
     private void respond(Ticket read, long index, @Nullable Lease lease) {
+        assert commits.hasCommittedIn(terms.current())
+                : "a read is confirmed before a commit in term " + terms.current();
+        assert index <= commits.committed()
+                : "read index " + index + " exceeds commit index " + commits.committed();
         if (read.origin() == null) {
             outbox.add(new Effect.ReadReady(read.id(), index, lease));
         } else {

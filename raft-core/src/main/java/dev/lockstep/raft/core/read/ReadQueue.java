@@ -44,6 +44,8 @@ public final class ReadQueue implements HeartbeatRounds {
 
     /** Assigns all new reads to a new round. */
     public void seal(long commitIndex) {
+        assert sealed.isEmpty() || sealed.getLast().index() <= commitIndex
+                : "read index went back from " + sealed.getLast().index() + " to " + commitIndex;
         round++;
         sealed.addLast(new Sealed(round, commitIndex, fresh));
         fresh = new ArrayList<>();

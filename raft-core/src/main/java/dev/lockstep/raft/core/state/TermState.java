@@ -27,11 +27,13 @@ public final class TermState {
      * state.
      */
     public void advanceTo(long term) {
+        assert term > current() : "term " + term + " is not after " + current();
         hardState = hardState.withTerm(term);
         dirty = true;
     }
 
     public void voteFor(ReplicaId candidate) {
+        assert hardState.mayVoteFor(candidate) : "vote for " + candidate + " after " + hardState;
         hardState = hardState.withVote(candidate);
         dirty = true;
     }
@@ -47,6 +49,7 @@ public final class TermState {
     }
 
     public void persisted(long term) {
+        assert term <= current() : "term " + term + " is durable in term " + current();
         durableTerm = Math.max(durableTerm, term);
     }
 
