@@ -147,8 +147,6 @@
         <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
         <!-- The checks profile turns it on. -->
         <spotless.check.skip>true</spotless.check.skip>
-        <!-- A commit whose unchanged files Spotless skips. -->
-        <lockstep.formatted/>
         <skipTests>false</skipTests>
         <!-- Only raft-harness has a quick *IT class. Elsewhere Failsafe would start a JVM to find no test. -->
         <skipITs>true</skipITs>
@@ -525,7 +523,6 @@
                             </format>
                         </formats>
                         <lineEndings>UNIX</lineEndings>
-                        <ratchetFrom>${lockstep.formatted}</ratchetFrom>
                     </configuration>
                     <executions>
                         <execution>

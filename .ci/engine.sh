@@ -5,11 +5,10 @@ has_engine() {
   timeout 20 docker version >/dev/null 2>&1 </dev/null
 }
 
-# Starts an engine that runs until the calling script exits. It is detached, with its output in a file: a daemon that
+# Starts an engine that runs until stop_engine is called. It is detached, with its output in a file: a daemon that
 # inherited CI's output pipe would keep the job from ending.
 start_engine() {
   engine=$(mktemp -d)
-  trap stop_engine EXIT
   as_root setsid --fork dockerd --group "$(id -gn)" --pidfile "$engine/pid" </dev/null >"$engine/log" 2>&1
   local deadline=$((SECONDS + 90))
   until has_engine; do

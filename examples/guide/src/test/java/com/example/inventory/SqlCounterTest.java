@@ -41,7 +41,6 @@ class SqlCounterTest {
 
     @Test
     @Tag("slow")
-    @Tag("extended")
     void killedProcessKeepsEachAcknowledgedCommandOnce() throws IOException {
         Kills.assertSurvived(CounterWriter.class, root);
     }

@@ -48,7 +48,6 @@ class InvoiceServiceKillTest {
     }
 
     @Test
-    @Tag("extended")
     void everyInvoiceHasItsOwnNumberOnMariaDb() throws Exception {
         assertDistinctNumbers("mariadb");
     }

@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
-@Tag("extended")
 class SqliteStoreKillTest {
     private static final class Sum implements StateMachine {
         private long sum;

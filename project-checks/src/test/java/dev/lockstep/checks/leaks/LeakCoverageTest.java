@@ -19,7 +19,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("slow")
-@Tag("extended")
 class LeakCoverageTest {
     private static final Pattern EXPORT = Pattern.compile("exports ([\\w.]+);");
 

@@ -9,7 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -56,13 +55,6 @@ final class Matrix {
     private static final int SEEDS =
             Integer.getInteger(
                     "lockstep.lifecycle.seeds", Boolean.getBoolean("lockstep.long") ? 3 : 1);
-
-    /** A sample omits these. The others still have every layout and every application. */
-    private static final Set<SetUp> OMITTED =
-            Boolean.getBoolean("lockstep.sample")
-                    ? Set.of(
-                            SetUp.THREE_HOSTS_JSON, SetUp.WITNESS_ROCKSDB, SetUp.FIVE_HOSTS_ROCKSDB)
-                    : Set.of();
 
     /** A cell mostly waits: for RocksDB's syncs or, on real hosts, for elections and backups. */
     private static final int PARALLEL_CELLS = 3;
@@ -136,7 +128,7 @@ final class Matrix {
 
     /** Returns the set-ups for a scenario that fits all of them. */
     static List<SetUp> setUps() {
-        return Stream.of(SetUp.values()).filter(setUp -> !OMITTED.contains(setUp)).toList();
+        return List.of(SetUp.values());
     }
 
     private static List<SetUp> setUps(boolean sharded) {

@@ -73,7 +73,6 @@ class DockerBackendIT {
     }
 
     @Test
-    @Tag("extended")
     void historiesAreValidUnderFaults() throws Exception {
         Harness.builder(SERVER, KvClient::new)
                 .backend(backend)

@@ -75,7 +75,6 @@ class ProcessBackendIT {
 
     @Test
     @Tag("slow")
-    @Tag("extended")
     void diskFaultsCombineWithPausesAndKills() throws Exception {
         ScriptedCluster cluster = extension.cluster();
         Cluster backend = cluster.backend();
@@ -105,7 +104,6 @@ class ProcessBackendIT {
 
     @Test
     @Tag("slow")
-    @Tag("extended")
     void crashOfTheLeaderIsReportedAndTheOthersContinue() throws Exception {
         ScriptedCluster cluster = extension.cluster();
         try (RecordedLoad load = cluster.startLoad()) {
