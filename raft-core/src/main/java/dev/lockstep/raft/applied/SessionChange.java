@@ -49,26 +49,25 @@ public sealed interface SessionChange {
     record Expire(long idleMillis) implements SessionChange {}
 
     default Payload encode() {
-        if (this instanceof Open open) {
-            return Payload.wrap(
-                    ByteBuffer.allocate(OPEN_BYTES)
-                            .put((byte) 1)
-                            .putLong(open.nonce())
-                            .putInt(open.maxSessions())
-                            .putInt(open.maxAnswers())
-                            .putLong(open.idleMillis())
-                            .array());
-        } else if (this instanceof KeepAlive keepAlive) {
-            return Payload.wrap(
-                    withSessionId(2, keepAlive.session(), 8)
-                            .putLong(keepAlive.lowestUnanswered())
-                            .array());
-        } else if (this instanceof Close close) {
-            return Payload.wrap(withSessionId(3, close.session(), 0).array());
-        } else {
-            long idleMillis = ((Expire) this).idleMillis();
-            return Payload.wrap(ByteBuffer.allocate(9).put((byte) 4).putLong(idleMillis).array());
-        }
+        return switch (this) {
+            case Open open ->
+                    Payload.wrap(
+                            ByteBuffer.allocate(OPEN_BYTES)
+                                    .put((byte) 1)
+                                    .putLong(open.nonce())
+                                    .putInt(open.maxSessions())
+                                    .putInt(open.maxAnswers())
+                                    .putLong(open.idleMillis())
+                                    .array());
+            case KeepAlive keepAlive ->
+                    Payload.wrap(
+                            withSessionId(2, keepAlive.session(), 8)
+                                    .putLong(keepAlive.lowestUnanswered())
+                                    .array());
+            case Close close -> Payload.wrap(withSessionId(3, close.session(), 0).array());
+            case Expire(long idleMillis) ->
+                    Payload.wrap(ByteBuffer.allocate(9).put((byte) 4).putLong(idleMillis).array());
+        };
     }
 
     private static ByteBuffer withSessionId(int code, SessionId session, int moreBytes) {

@@ -162,28 +162,30 @@ final class SessionTable {
 
     /** Applies a {@link SessionChange} and returns the encoded response. */
     Payload change(Entry entry) {
-        SessionChange change = SessionChange.decode(entry.payload());
-        if (change instanceof SessionChange.Open open) {
-            return open(entry, open);
-        } else if (change instanceof SessionChange.KeepAlive keepAlive) {
-            Session session = find(keepAlive.session());
-            if (session == null) {
-                return emptyResponse(Outcome.EXPIRED);
+        return switch (SessionChange.decode(entry.payload())) {
+            case SessionChange.Open open -> open(entry, open);
+            case SessionChange.KeepAlive keepAlive -> {
+                Session session = find(keepAlive.session());
+                if (session == null) {
+                    yield emptyResponse(Outcome.EXPIRED);
+                }
+                use(session, keepAlive.lowestUnanswered());
+                yield emptyResponse(Outcome.DONE);
             }
-            use(session, keepAlive.lowestUnanswered());
-            return emptyResponse(Outcome.DONE);
-        } else if (change instanceof SessionChange.Close close) {
-            Session session = find(close.session());
-            if (session != null) {
-                remove(session);
+            case SessionChange.Close close -> {
+                Session session = find(close.session());
+                if (session != null) {
+                    remove(session);
+                }
+                yield emptyResponse(Outcome.DONE);
             }
-            return emptyResponse(Outcome.DONE);
-        } else if (change instanceof SessionChange.Expire expire) {
-            time.timeout(expire.idleMillis());
-            expire(time.nowMillis(), expire.idleMillis());
-            return emptyResponse(Outcome.DONE);
-        }
-        return emptyResponse(Outcome.MALFORMED);
+            case SessionChange.Expire expire -> {
+                time.timeout(expire.idleMillis());
+                expire(time.nowMillis(), expire.idleMillis());
+                yield emptyResponse(Outcome.DONE);
+            }
+            case null -> emptyResponse(Outcome.MALFORMED);
+        };
     }
 
     /** Applies a quota, which holds until the last session ends, and returns the response. */

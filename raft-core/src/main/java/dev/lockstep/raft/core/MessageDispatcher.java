@@ -165,31 +165,38 @@ final class MessageDispatcher {
      * gets a response that counts in no election.
      */
     private void onStaleTerm(ReplicaId from, Message message) {
-        if (message instanceof AppendEntries append) {
-            state.outbox.send(
-                    from,
-                    new AppendRejected(
-                            state.terms.current(), append.previous().index(), LogPosition.ZERO));
-        } else if (message instanceof Heartbeat || message instanceof RequestVote) {
-            state.outbox.send(from, roles.current().heartbeatReply(0, 0));
-        } else if (message instanceof InstallSnapshot offer) {
-            state.outbox.send(
-                    from,
-                    new AppendRejected(
-                            state.terms.current(), offer.position().index(), LogPosition.ZERO));
-        } else if (message instanceof InstallPosition offer) {
-            state.outbox.send(
-                    from,
-                    new AppendRejected(
-                            state.terms.current(),
-                            offer.meta().position().index(),
-                            LogPosition.ZERO));
-        } else if (message instanceof RequestSleep request) {
-            state.outbox.send(
-                    from, new SleepReply(state.terms.current(), request.attempt(), false));
-        } else if (message instanceof RequestReadIndex request) {
-            state.outbox.send(
-                    from, new ReadIndexReply(state.terms.current(), request.id(), false, 0));
+        switch (message) {
+            case AppendEntries append ->
+                    state.outbox.send(
+                            from,
+                            new AppendRejected(
+                                    state.terms.current(),
+                                    append.previous().index(),
+                                    LogPosition.ZERO));
+            case Heartbeat _, RequestVote _ ->
+                    state.outbox.send(from, roles.current().heartbeatReply(0, 0));
+            case InstallSnapshot offer ->
+                    state.outbox.send(
+                            from,
+                            new AppendRejected(
+                                    state.terms.current(),
+                                    offer.position().index(),
+                                    LogPosition.ZERO));
+            case InstallPosition offer ->
+                    state.outbox.send(
+                            from,
+                            new AppendRejected(
+                                    state.terms.current(),
+                                    offer.meta().position().index(),
+                                    LogPosition.ZERO));
+            case RequestSleep request ->
+                    state.outbox.send(
+                            from, new SleepReply(state.terms.current(), request.attempt(), false));
+            case RequestReadIndex request ->
+                    state.outbox.send(
+                            from,
+                            new ReadIndexReply(state.terms.current(), request.id(), false, 0));
+            default -> {}
         }
     }
 }

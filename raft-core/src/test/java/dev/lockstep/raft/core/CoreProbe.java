@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
 
@@ -36,7 +37,7 @@ import java.util.stream.LongStream;
  * Drives one core, normally server 1, as the runtime does. Writes become durable and time passes
  * only when the test says so. {@link #sent} and {@link #effects} take the core's output.
  */
-public final class CoreProbe extends DefaultEffectRunner {
+public final class CoreProbe implements Consumer<Effect> {
     public static final RaftOptions OPTIONS =
             RaftOptions.defaults().with().sleepAfter(Duration.ofSeconds(5)).build();
     static final long ELECTION_NANOS = OPTIONS.electionTimeout().toNanos();
@@ -454,15 +455,23 @@ public final class CoreProbe extends DefaultEffectRunner {
     }
 
     @Override
-    public void persist(Effect.Persist effect) {
+    public void accept(Effect effect) {
+        switch (effect) {
+            case Effect.Persist persist -> persist(persist);
+            case Effect.Send send -> send(send);
+            case Effect.Apply apply -> apply(apply);
+            default -> effects.add(effect);
+        }
+    }
+
+    private void persist(Effect.Persist effect) {
         effects.add(effect);
         disk.append(effect);
         unsynced.addLast(effect);
         held.addLast(new ArrayList<>());
     }
 
-    @Override
-    public void send(Effect.Send effect) {
+    private void send(Effect.Send effect) {
         if (effect.afterPersist() && !held.isEmpty()) {
             held.getLast().add(effect);
         } else {
@@ -470,14 +479,8 @@ public final class CoreProbe extends DefaultEffectRunner {
         }
     }
 
-    @Override
-    public void apply(Effect.Apply effect) {
+    private void apply(Effect.Apply effect) {
         dispatched = effect.entries().get(effect.entries().size() - 1).index();
-        effects.add(effect);
-    }
-
-    @Override
-    void onEffect(Effect effect) {
         effects.add(effect);
     }
 }

@@ -20,12 +20,13 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 
 /**
  * One server of a {@link CoreCluster}: a core, driven as the runtime drives it, with an
  * asynchronous disk and state machine.
  */
-final class CoreServer implements Effect.Runner, SnapshotTask.Runner {
+final class CoreServer implements Consumer<Effect> {
     ReplicaId id;
     SimDisk disk;
     private SimSnapshots snapshots;
@@ -221,15 +222,34 @@ final class CoreServer implements Effect.Runner, SnapshotTask.Runner {
     // ---- effects ----
 
     @Override
-    public void persist(Effect.Persist effect) {
+    public void accept(Effect effect) {
+        switch (effect) {
+            case Effect.Persist persist -> persist(persist);
+            case Effect.Send send -> send(send);
+            case Effect.Apply apply -> apply(apply);
+            case Effect.Snapshots task -> run(task.work());
+            case Effect.Load load -> loads.addLast(load);
+            case Effect.ReadReady ready -> cluster.checks.readReady(ready.id(), ready.index());
+            case Effect.StatesCompared compared -> statesCompared(compared);
+            case Effect.TransferAborted _ -> cluster.transfersAborted++;
+            case Effect.ReadRefused refused -> cluster.checks.readRefused(refused.id());
+            case Effect.ChangeDone _ -> cluster.changesDone++;
+            case Effect.ChangeRefused _ -> cluster.changesRefused++;
+            case Effect.ConfigurationChanged changed -> cluster.checks.configured(this, changed);
+            case Effect.Warned _ -> {}
+            case Effect.RoleChanged changed -> roleChanged(changed);
+            case Effect.Halt halt -> throw new AssertionError(id + " halted: " + halt.fault());
+        }
+    }
+
+    private void persist(Effect.Persist effect) {
         cluster.checks.written(this, effect);
         disk.append(effect);
         tokens.addLast(effect.token());
         waiting.addLast(new ArrayList<>());
     }
 
-    @Override
-    public void send(Effect.Send effect) {
+    private void send(Effect.Send effect) {
         if (effect.afterPersist() && !waiting.isEmpty()) {
             waiting.getLast().add(effect);
         } else {
@@ -237,8 +257,7 @@ final class CoreServer implements Effect.Runner, SnapshotTask.Runner {
         }
     }
 
-    @Override
-    public void apply(Effect.Apply effect) {
+    private void apply(Effect.Apply effect) {
         cluster.checks.applied(this, effect.entries());
         dispatched += effect.entries().size();
         long upTo = dispatched;
@@ -258,13 +277,21 @@ final class CoreServer implements Effect.Runner, SnapshotTask.Runner {
         }
     }
 
-    @Override
-    public void snapshots(Effect.Snapshots effect) {
-        effect.work().runOn(this);
+    private void run(SnapshotTask task) {
+        switch (task) {
+            case SnapshotTask.Take take -> take(take);
+            case SnapshotTask.Restore restore -> restore(restore);
+            case SnapshotTask.SendChunk chunk ->
+                    cluster.send(id, chunk.to(), snapshots.read(chunk));
+            case SnapshotTask.StoreChunk chunk -> storeChunk(chunk);
+            case SnapshotTask.Abandon _ -> snapshots.writes.addLast(snapshots::abandon);
+            case SnapshotTask.Drop drop ->
+                    snapshots.writes.addLast(() -> snapshots.drop(drop.position()));
+            case SnapshotTask.WantCopyTurn _, SnapshotTask.WarnOfLag _ -> {}
+        }
     }
 
-    @Override
-    public void take(SnapshotTask.Take work) {
+    private void take(SnapshotTask.Take work) {
         cluster.checks.taken(this, work.meta());
         applying.addLast(
                 () ->
@@ -280,8 +307,7 @@ final class CoreServer implements Effect.Runner, SnapshotTask.Runner {
                                 }));
     }
 
-    @Override
-    public void restore(SnapshotTask.Restore work) {
+    private void restore(SnapshotTask.Restore work) {
         cluster.checks.restored(this, work.meta());
         dispatched = work.meta().position().index();
         long upTo = dispatched;
@@ -289,13 +315,7 @@ final class CoreServer implements Effect.Runner, SnapshotTask.Runner {
         cluster.snapshotsInstalled++;
     }
 
-    @Override
-    public void sendChunk(SnapshotTask.SendChunk work) {
-        cluster.send(id, work.to(), snapshots.read(work));
-    }
-
-    @Override
-    public void storeChunk(SnapshotTask.StoreChunk work) {
+    private void storeChunk(SnapshotTask.StoreChunk work) {
         snapshots.writes.addLast(
                 () -> {
                     if (cluster.fails()) {
@@ -306,70 +326,15 @@ final class CoreServer implements Effect.Runner, SnapshotTask.Runner {
                 });
     }
 
-    @Override
-    public void abandon(SnapshotTask.Abandon work) {
-        snapshots.writes.addLast(snapshots::abandon);
-    }
-
-    @Override
-    public void drop(SnapshotTask.Drop work) {
-        snapshots.writes.addLast(() -> snapshots.drop(work.position()));
-    }
-
-    @Override
-    public void load(Effect.Load effect) {
-        loads.addLast(effect);
-    }
-
-    @Override
-    public void readReady(Effect.ReadReady effect) {
-        cluster.checks.readReady(effect.id(), effect.index());
-    }
-
-    @Override
-    public void statesCompared(Effect.StatesCompared effect) {
+    private void statesCompared(Effect.StatesCompared effect) {
         if (effect.outcome() != Effect.StatesCompared.Outcome.AGREED) {
             throw new AssertionError(effect);
         }
     }
 
-    @Override
-    public void transferAborted(Effect.TransferAborted effect) {
-        cluster.transfersAborted++;
-    }
-
-    @Override
-    public void readRefused(Effect.ReadRefused effect) {
-        cluster.checks.readRefused(effect.id());
-    }
-
-    @Override
-    public void changeDone(Effect.ChangeDone effect) {
-        cluster.changesDone++;
-    }
-
-    @Override
-    public void changeRefused(Effect.ChangeRefused effect) {
-        cluster.changesRefused++;
-    }
-
-    @Override
-    public void configurationChanged(Effect.ConfigurationChanged effect) {
-        cluster.checks.configured(this, effect);
-    }
-
-    @Override
-    public void warned(Effect.Warned effect) {}
-
-    @Override
-    public void roleChanged(Effect.RoleChanged effect) {
+    private void roleChanged(Effect.RoleChanged effect) {
         if (effect.role() == Role.LEADER) {
             cluster.elections++;
         }
-    }
-
-    @Override
-    public void halt(Effect.Halt effect) {
-        throw new AssertionError(id + " halted: " + effect.fault());
     }
 }

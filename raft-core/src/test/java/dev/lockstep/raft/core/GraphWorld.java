@@ -17,6 +17,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.UUID;
+import java.util.function.Consumer;
 
 /**
  * Cores in virtual time whose messages take a millisecond and follow the edges of a directed graph.
@@ -169,7 +170,7 @@ final class GraphWorld {
         }
     }
 
-    private final class Server extends DefaultEffectRunner {
+    private final class Server implements Consumer<Effect> {
         private final int number;
         private final ReplicaId id;
         private final List<ReplicaId> ids;
@@ -200,14 +201,27 @@ final class GraphWorld {
         }
 
         @Override
-        public void persist(Effect.Persist effect) {
+        public void accept(Effect effect) {
+            switch (effect) {
+                case Effect.Persist persist -> persist(persist);
+                case Effect.Send send -> send(send);
+                case Effect.Apply apply -> apply(apply);
+                case Effect.Load load ->
+                        answers.add(
+                                new Event.Loaded(
+                                        load.from(), disk.read(load.from(), load.maxBytes())));
+                case Effect.Halt halt -> throw new AssertionError(id + " halted: " + halt.fault());
+                default -> {}
+            }
+        }
+
+        private void persist(Effect.Persist effect) {
             disk.append(effect);
             disk.syncOldest();
             answers.add(new Event.Persisted(effect.token()));
         }
 
-        @Override
-        public void send(Effect.Send effect) {
+        private void send(Effect.Send effect) {
             int to = ids.stream().map(ReplicaId::node).toList().indexOf(effect.to().node());
             boolean unknown = kinds.charAt(to) == 'o' && effect.message() instanceof ReachProbe;
             if (passes(graph, size, number, to)
@@ -218,21 +232,9 @@ final class GraphWorld {
             }
         }
 
-        @Override
-        public void apply(Effect.Apply effect) {
+        private void apply(Effect.Apply effect) {
             List<Entry> entries = effect.entries();
             answers.add(new Event.Applied(entries.get(entries.size() - 1).index()));
-        }
-
-        @Override
-        public void load(Effect.Load effect) {
-            answers.add(
-                    new Event.Loaded(effect.from(), disk.read(effect.from(), effect.maxBytes())));
-        }
-
-        @Override
-        public void halt(Effect.Halt effect) {
-            throw new AssertionError(id + " halted: " + effect.fault());
         }
     }
 }

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
  * Simulates hosts that all list each other and start from given disks, which may belong to
@@ -33,7 +34,7 @@ final class HistoryWorld {
     private final List<Flight> network = new ArrayList<>();
     private boolean partitioned;
 
-    final class Host extends DefaultEffectRunner {
+    final class Host implements Consumer<Effect> {
         final ReplicaId id;
         final SimDisk disk;
 
@@ -75,7 +76,7 @@ final class HistoryWorld {
         }
 
         @Override
-        void onEffect(Effect effect) {
+        public void accept(Effect effect) {
             drained.add(effect);
         }
 

@@ -12,7 +12,6 @@ import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.RequestVote;
 import dev.lockstep.raft.message.TimeoutNow;
 import dev.lockstep.raft.model.Fault;
-import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -31,15 +30,10 @@ class OutboxTest {
     /** Records each effect and then passes it to the action. */
     private void drain(Consumer<Effect> then) {
         probe.core.drainEffects(
-                (Effect.Runner)
-                        Proxy.newProxyInstance(
-                                OutboxTest.class.getClassLoader(),
-                                new Class<?>[] {Effect.Runner.class},
-                                (proxy, method, arguments) -> {
-                                    ran.add((Effect) arguments[0]);
-                                    then.accept(ran.get(ran.size() - 1));
-                                    return null;
-                                }));
+                effect -> {
+                    ran.add(effect);
+                    then.accept(effect);
+                });
     }
 
     private <T> List<T> ran(Class<T> type) {

@@ -213,29 +213,23 @@ final class RequestAuthorizer {
     }
 
     private static Request.@Nullable ToGroup admit(AccessPolicy policy, Request.ToGroup request) {
-        if (request instanceof Request.Propose plain) {
-            Payload command = policy.admit(plain.command());
-            return command == null
-                    ? null
-                    : new Request.Propose(plain.group(), 0, command)
-                            .at(plain.epoch(), plain.stream(), plain.position(), plain.after());
-        }
-        if (request instanceof Request.ProposeOnce once) {
-            return policy.allowsSessions() ? admit(policy, once) : null;
-        }
-        boolean allowed;
-        if (request instanceof Request.Read read) {
-            allowed = policy.allowsQuery(read.query());
-        } else if (request instanceof Request.NextEvents events) {
-            allowed = policy.allowsEvents(events.prefix());
-        } else if (request instanceof Request.OpenSession
-                || request instanceof Request.KeepAlive
-                || request instanceof Request.CloseSession) {
-            allowed = policy.allowsSessions();
-        } else {
-            allowed = request instanceof Request.Describe;
-        }
-        return allowed ? request : null;
+        return switch (request) {
+            case Request.Propose plain -> admit(policy, plain);
+            case Request.ProposeOnce once -> policy.allowsSessions() ? admit(policy, once) : null;
+            case Request.Read read -> policy.allowsQuery(read.query()) ? request : null;
+            case Request.NextEvents events -> policy.allowsEvents(events.prefix()) ? request : null;
+            case Request.OpenSession _, Request.KeepAlive _, Request.CloseSession _ ->
+                    policy.allowsSessions() ? request : null;
+            case Request.Describe _ -> request;
+        };
+    }
+
+    private static Request.@Nullable ToGroup admit(AccessPolicy policy, Request.Propose plain) {
+        Payload command = policy.admit(plain.command());
+        return command == null
+                ? null
+                : new Request.Propose(plain.group(), 0, command)
+                        .at(plain.epoch(), plain.stream(), plain.position(), plain.after());
     }
 
     private static Request.@Nullable ToGroup admit(AccessPolicy policy, Request.ProposeOnce once) {

@@ -244,96 +244,94 @@ final class RequestDispatcher {
     /** Runs {@code request}, which is what the policies made of {@code sent}. */
     private void start(long id, Request.ToGroup request, Request.ToGroup sent, ServedGroup served) {
         RaftGroup group = served.group();
-        if (request instanceof Request.Propose proposal) {
-            relay(
-                    id,
-                    request,
-                    sent,
-                    served.propose(
-                            authorizer.policies(),
-                            () ->
-                                    served.sessions()
-                                            .propose(
+        SessionRelay sessions = served.sessions();
+        Duration timeout = sessions.options().sessionTimeout();
+        String name = request.group();
+        switch (request) {
+            case Request.Propose proposal ->
+                    relay(
+                            id,
+                            request,
+                            sent,
+                            served.propose(
+                                    authorizer.policies(),
+                                    () ->
+                                            sessions.propose(
                                                     proposal.command(),
                                                     proposal.stream(),
                                                     proposal.position(),
                                                     proposal.after())),
-                    Response.Result::new);
-        } else if (request instanceof Request.Read read) {
-            relay(
-                    id,
-                    request,
-                    sent,
-                    memory.results().read(() -> group.readStamped(read.query(), read.level())),
-                    Response.Result::new);
-        } else if (request instanceof Request.NextEvents events) {
-            relay(
-                    id,
-                    request,
-                    sent,
-                    group.nextEvents(events.prefix(), events.afterIndex()),
-                    Response.Events::new);
-        } else {
-            startInSession(id, request, sent, served);
-        }
-    }
-
-    private void startInSession(
-            long id, Request.ToGroup request, Request.ToGroup sent, ServedGroup served) {
-        SessionRelay sessions = served.sessions();
-        Duration timeout = sessions.options().sessionTimeout();
-        String group = request.group();
-        if (request instanceof Request.ProposeOnce once) {
-            quota.renewSession(group, once.command().session(), timeout);
-            relay(
-                    id,
-                    request,
-                    sent,
-                    served.propose(
-                            authorizer.policies(),
-                            () ->
-                                    sessions.proposeOnceStamped(
-                                            once.command(),
-                                            once.stream(),
-                                            once.position(),
-                                            once.after())),
-                    Response.Result::new);
-        } else if (request instanceof Request.KeepAlive alive) {
-            quota.renewSession(group, alive.session(), timeout);
-            relay(
-                    id,
-                    request,
-                    sent,
-                    sessions.keepAlive(alive.session(), alive.lowestUnanswered()),
-                    session -> new Response.Done());
-        } else if (request instanceof Request.CloseSession close) {
-            relay(
-                    id,
-                    request,
-                    sent,
-                    sessions.close(close.session()),
-                    session -> {
-                        quota.closeSession(group, session);
-                        return new Response.Done();
-                    });
-        } else {
-            quota.reserveSession();
-            CompletableFuture<SessionId> opened =
-                    sessions.open(((Request.OpenSession) request).nonce());
-            var unused =
-                    opened.whenCompleteAsync(
-                            (session, cause) -> quota.sessionOpened(group, session, timeout),
-                            server.loop());
-            relay(
-                    id,
-                    request,
-                    sent,
-                    opened,
-                    session ->
-                            new Response.Session(
-                                    session,
-                                    timeout.toMillis(),
-                                    sessions.options().maxSessionAnswers()));
+                            Response.Result::new);
+            case Request.Read read ->
+                    relay(
+                            id,
+                            request,
+                            sent,
+                            memory.results()
+                                    .read(() -> group.readStamped(read.query(), read.level())),
+                            Response.Result::new);
+            case Request.NextEvents events ->
+                    relay(
+                            id,
+                            request,
+                            sent,
+                            group.nextEvents(events.prefix(), events.afterIndex()),
+                            Response.Events::new);
+            case Request.ProposeOnce once -> {
+                quota.renewSession(name, once.command().session(), timeout);
+                relay(
+                        id,
+                        request,
+                        sent,
+                        served.propose(
+                                authorizer.policies(),
+                                () ->
+                                        sessions.proposeOnceStamped(
+                                                once.command(),
+                                                once.stream(),
+                                                once.position(),
+                                                once.after())),
+                        Response.Result::new);
+            }
+            case Request.KeepAlive alive -> {
+                quota.renewSession(name, alive.session(), timeout);
+                relay(
+                        id,
+                        request,
+                        sent,
+                        sessions.keepAlive(alive.session(), alive.lowestUnanswered()),
+                        session -> new Response.Done());
+            }
+            case Request.CloseSession close -> {
+                relay(
+                        id,
+                        request,
+                        sent,
+                        sessions.close(close.session()),
+                        session -> {
+                            quota.closeSession(name, session);
+                            return new Response.Done();
+                        });
+            }
+            case Request.Describe _ -> throw new AssertionError("dispatch answers " + request);
+            case Request.OpenSession open -> {
+                quota.reserveSession();
+                CompletableFuture<SessionId> opened = sessions.open(open.nonce());
+                var unused =
+                        opened.whenCompleteAsync(
+                                (session, cause) -> quota.sessionOpened(name, session, timeout),
+                                server.loop());
+                relay(
+                        id,
+                        request,
+                        sent,
+                        opened,
+                        session ->
+                                new Response.Session(
+                                        session,
+                                        timeout.toMillis(),
+                                        sessions.options().maxSessionAnswers()));
+            }
         }
     }
 

@@ -20,26 +20,24 @@ final class KeyEquality {
         if (!seen.add(shape)) {
             return false;
         }
-        if (shape instanceof RecordShape record) {
-            return !(record.overrides("equals") && record.overrides("hashCode"))
-                    && record.components().stream()
-                            .anyMatch(component -> comparesIdentity(component.shape(), seen));
-        }
-        if (shape instanceof SealedShape sealed) {
-            return sealed.subtypes().values().stream()
-                    .anyMatch(subtype -> comparesIdentity(subtype.shape(), seen));
-        }
-        if (shape instanceof OptionalShape optional) {
-            return comparesIdentity(optional.content(), seen);
-        }
-        if (shape instanceof SequenceShape sequence) {
-            return sequence.isQueue() || comparesIdentity(sequence.elements(), seen);
-        }
-        if (shape instanceof KeyedShape keyed) {
-            Shape values = keyed.values();
-            return comparesIdentity(keyed.keys(), seen)
-                    || (values != null && comparesIdentity(values, seen));
-        }
-        return shape.equals(ScalarShape.builtIn(byte[].class));
+        return switch (shape) {
+            case RecordShape record ->
+                    !(record.overrides("equals") && record.overrides("hashCode"))
+                            && record.components().stream()
+                                    .anyMatch(
+                                            component -> comparesIdentity(component.shape(), seen));
+            case SealedShape sealed ->
+                    sealed.subtypes().values().stream()
+                            .anyMatch(subtype -> comparesIdentity(subtype.shape(), seen));
+            case OptionalShape optional -> comparesIdentity(optional.content(), seen);
+            case SequenceShape sequence ->
+                    sequence.isQueue() || comparesIdentity(sequence.elements(), seen);
+            case KeyedShape keyed -> {
+                Shape values = keyed.values();
+                yield comparesIdentity(keyed.keys(), seen)
+                        || (values != null && comparesIdentity(values, seen));
+            }
+            case ScalarShape<?> _ -> shape.equals(ScalarShape.builtIn(byte[].class));
+        };
     }
 }

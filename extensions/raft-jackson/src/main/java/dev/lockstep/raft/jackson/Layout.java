@@ -78,20 +78,14 @@ final class Layout {
     }
 
     private static Kind kindOf(Shape shape) {
-        if (shape instanceof ScalarShape<?> scalar) {
-            return scalar.type().isArray() ? Kind.COPIED : Kind.SCALAR;
-        } else if (shape instanceof RecordShape) {
-            return Kind.RECORD;
-        } else if (shape instanceof SealedShape) {
-            return Kind.SEALED;
-        } else if (shape instanceof OptionalShape) {
-            return Kind.OPTIONAL;
-        } else if (shape instanceof SequenceShape) {
-            return Kind.SEQUENCE;
-        } else if (shape instanceof KeyedShape keyed) {
-            return keyed.values() == null ? Kind.SET : Kind.MAP;
-        }
-        throw new IllegalStateException("no layout for " + shape.getClass());
+        return switch (shape) {
+            case ScalarShape<?> scalar -> scalar.type().isArray() ? Kind.COPIED : Kind.SCALAR;
+            case RecordShape _ -> Kind.RECORD;
+            case SealedShape _ -> Kind.SEALED;
+            case OptionalShape _ -> Kind.OPTIONAL;
+            case SequenceShape _ -> Kind.SEQUENCE;
+            case KeyedShape keyed -> keyed.values() == null ? Kind.SET : Kind.MAP;
+        };
     }
 
     private static Layout build(Shape shape, List<Layout> all, Map<Shape, Layout> named) {
@@ -103,29 +97,33 @@ final class Layout {
         all.add(layout);
         List<Shape> parts = new ArrayList<>();
         List<String> names = new ArrayList<>();
-        if (shape instanceof RecordShape record) {
-            named.put(shape, layout);
-            layout.components = record.components().toArray(RecordShape.Component[]::new);
-            for (RecordShape.Component component : layout.components) {
-                parts.add(component.shape());
-                names.add(component.name());
+        switch (shape) {
+            case RecordShape record -> {
+                named.put(shape, layout);
+                layout.components = record.components().toArray(RecordShape.Component[]::new);
+                for (RecordShape.Component component : layout.components) {
+                    parts.add(component.shape());
+                    names.add(component.name());
+                }
             }
-        } else if (shape instanceof SealedShape sealed) {
-            named.put(shape, layout);
-            for (Map.Entry<Class<?>, SealedShape.Subtype> subtype : sealed.subtypes().entrySet()) {
-                layout.subtypes.put(subtype.getKey(), parts.size());
-                parts.add(subtype.getValue().shape());
-                names.add(subtype.getValue().name());
+            case SealedShape sealed -> {
+                named.put(shape, layout);
+                for (Map.Entry<Class<?>, SealedShape.Subtype> subtype :
+                        sealed.subtypes().entrySet()) {
+                    layout.subtypes.put(subtype.getKey(), parts.size());
+                    parts.add(subtype.getValue().shape());
+                    names.add(subtype.getValue().name());
+                }
             }
-        } else if (shape instanceof OptionalShape optional) {
-            parts.add(optional.content());
-        } else if (shape instanceof SequenceShape sequence) {
-            parts.add(sequence.elements());
-        } else if (shape instanceof KeyedShape keyed) {
-            parts.add(keyed.keys());
-            if (keyed.values() != null) {
-                parts.add(keyed.values());
+            case OptionalShape optional -> parts.add(optional.content());
+            case SequenceShape sequence -> parts.add(sequence.elements());
+            case KeyedShape keyed -> {
+                parts.add(keyed.keys());
+                if (keyed.values() != null) {
+                    parts.add(keyed.values());
+                }
             }
+            case ScalarShape<?> _ -> {}
         }
         layout.names = names.toArray(String[]::new);
         layout.parts = new Layout[parts.size()];

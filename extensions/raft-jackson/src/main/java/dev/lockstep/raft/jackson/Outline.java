@@ -55,20 +55,19 @@ record Outline(Map<String, Integer> roots, List<Node> nodes) {
     }
 
     static String kindOf(Shape shape) {
-        if (shape instanceof ScalarShape<?> declared) {
-            ScalarShape<?> scalar = declared.stored();
-            if (scalar.isValueType()) {
-                return VALUE_TYPE;
+        return switch (shape) {
+            case ScalarShape<?> declared -> {
+                ScalarShape<?> scalar = declared.stored();
+                if (scalar.isValueType()) {
+                    yield VALUE_TYPE;
+                }
+                yield scalar.type().isEnum() ? ENUM : scalar.type().getSimpleName();
             }
-            return scalar.type().isEnum() ? ENUM : scalar.type().getSimpleName();
-        }
-        if (shape instanceof KeyedShape keyed) {
-            return keyed.values() == null ? SET : MAP;
-        }
-        if (shape instanceof SequenceShape) {
-            return LIST;
-        }
-        return shape instanceof SealedShape ? SEALED : RECORD;
+            case KeyedShape keyed -> keyed.values() == null ? SET : MAP;
+            case SequenceShape _ -> LIST;
+            case SealedShape _ -> SEALED;
+            case RecordShape _, OptionalShape _ -> RECORD;
+        };
     }
 
     /** Returns the elements of a list or set, or the keys and values of a map. */

@@ -85,46 +85,53 @@ record SchemaGraph(List<Node> nodes) {
 
         /** Adds the members of a shape, and returns its kind. */
         private String describe(Shape shape, Map<String, Member> members) {
-            if (shape instanceof RecordShape record) {
-                Map<Integer, Integer> numbers = new TreeMap<>();
-                for (var named : record.positions().all().entrySet()) {
-                    RecordShape.Component component = record.components().get(named.getValue());
-                    int required = 0;
-                    if (component.isRequired()) {
-                        int next = numbers.size() + 1;
-                        required = numbers.computeIfAbsent(named.getValue(), position -> next);
-                        required *= component.absence().allowsNull() ? -1 : 1;
+            return switch (shape) {
+                case RecordShape record -> {
+                    Map<Integer, Integer> numbers = new TreeMap<>();
+                    for (var named : record.positions().all().entrySet()) {
+                        RecordShape.Component component = record.components().get(named.getValue());
+                        int required = 0;
+                        if (component.isRequired()) {
+                            int next = numbers.size() + 1;
+                            required = numbers.computeIfAbsent(named.getValue(), position -> next);
+                            required *= component.absence().allowsNull() ? -1 : 1;
+                        }
+                        members.put(
+                                named.getKey(), new Member(indexOf(component.shape()), required));
                     }
-                    members.put(named.getKey(), new Member(indexOf(component.shape()), required));
+                    yield RECORD;
                 }
-                return RECORD;
-            } else if (shape instanceof SealedShape sealed) {
-                sealed.byName()
-                        .all()
-                        .forEach((name, type) -> members.put(name, member(type, false)));
-                return SEALED;
-            } else if (shape instanceof SequenceShape sequence) {
-                members.put(VALUE, member(sequence.elements(), sequence.hasNullableElements()));
-                return ARRAY;
-            } else if (shape instanceof KeyedShape keyed) {
-                Shape values = keyed.values();
-                members.put(
-                        values == null ? VALUE : KEY,
-                        member(keyed.keys(), keyed.hasNullableKeys()));
-                if (values != null) {
-                    members.put(VALUE, member(values, keyed.hasNullableValues()));
+                case SealedShape sealed -> {
+                    sealed.byName()
+                            .all()
+                            .forEach((name, type) -> members.put(name, member(type, false)));
+                    yield SEALED;
                 }
-                return values == null ? ARRAY : MAP;
-            } else if (shape instanceof ScalarShape<?> declared) {
-                ScalarShape<?> scalar = declared.stored();
-                StoredNames<?> constants = scalar.constants();
-                if (constants == null) {
-                    return scalar.isBuiltIn() ? scalar.type().getSimpleName() : TEXT;
+                case SequenceShape sequence -> {
+                    members.put(VALUE, member(sequence.elements(), sequence.hasNullableElements()));
+                    yield ARRAY;
                 }
-                constants.all().keySet().forEach(name -> members.put(name, new Member(0, 0)));
-                return ENUM;
-            }
-            return "any";
+                case KeyedShape keyed -> {
+                    Shape values = keyed.values();
+                    members.put(
+                            values == null ? VALUE : KEY,
+                            member(keyed.keys(), keyed.hasNullableKeys()));
+                    if (values != null) {
+                        members.put(VALUE, member(values, keyed.hasNullableValues()));
+                    }
+                    yield values == null ? ARRAY : MAP;
+                }
+                case ScalarShape<?> declared -> {
+                    ScalarShape<?> scalar = declared.stored();
+                    StoredNames<?> constants = scalar.constants();
+                    if (constants == null) {
+                        yield scalar.isBuiltIn() ? scalar.type().getSimpleName() : TEXT;
+                    }
+                    constants.all().keySet().forEach(name -> members.put(name, new Member(0, 0)));
+                    yield ENUM;
+                }
+                case OptionalShape _ -> "any";
+            };
         }
 
         private Member member(Shape shape, boolean nullable) {

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * change to the defaults of an object mapper. As a comparator, a shape gives the canonical order of
  * its values: total, consistent with {@code equals}, and the same in every process.
  */
-abstract class Shape implements Comparator<@Nullable Object> {
+abstract sealed class Shape implements Comparator<@Nullable Object>
+        permits KeyedShape, OptionalShape, RecordShape, ScalarShape, SealedShape, SequenceShape {
     private volatile @Nullable Boolean suitsHashIndex;
 
     abstract void writeValue(Object value, JsonGenerator out, Purpose purpose) throws IOException;

@@ -40,28 +40,31 @@ final class StateWalk {
             Shape shape, @Nullable Object one, @Nullable Object other) {
         if (one == null || other == null) {
             return one == null && other == null ? null : both(shape, one, other);
-        } else if (shape instanceof RecordShape record) {
-            return ofRecords(record, one, other);
-        } else if (shape instanceof SealedShape sealed) {
-            SealedShape.Subtype subtype = sealed.subtypeOf(one);
-            return subtype.equals(sealed.subtypeOf(other))
-                    ? compare(subtype.shape(), one, other)
-                    : both(shape, one, other);
-        } else if (shape instanceof OptionalShape optional) {
-            return compare(
-                    optional.content(),
-                    ((Optional<?>) one).orElse(null),
-                    ((Optional<?>) other).orElse(null));
-        } else if (shape instanceof SequenceShape sequence) {
-            return inOrder(sequence.elements(), (Collection<?>) one, (Collection<?>) other);
-        } else if (shape instanceof KeyedShape keyed) {
-            return ofKeyed(keyed, one, other);
         }
-        boolean equal =
-                shape instanceof ScalarShape<?> scalar && !(one instanceof byte[])
-                        ? scalar.text(one).equals(scalar.text(other))
-                        : shape.compare(one, other) == 0;
-        return equal ? null : both(shape, one, other);
+        return switch (shape) {
+            case RecordShape record -> ofRecords(record, one, other);
+            case SealedShape sealed -> {
+                SealedShape.Subtype subtype = sealed.subtypeOf(one);
+                yield subtype.equals(sealed.subtypeOf(other))
+                        ? compare(subtype.shape(), one, other)
+                        : both(shape, one, other);
+            }
+            case OptionalShape optional ->
+                    compare(
+                            optional.content(),
+                            ((Optional<?>) one).orElse(null),
+                            ((Optional<?>) other).orElse(null));
+            case SequenceShape sequence ->
+                    inOrder(sequence.elements(), (Collection<?>) one, (Collection<?>) other);
+            case KeyedShape keyed -> ofKeyed(keyed, one, other);
+            case ScalarShape<?> scalar -> {
+                boolean equal =
+                        one instanceof byte[]
+                                ? shape.compare(one, other) == 0
+                                : scalar.text(one).equals(scalar.text(other));
+                yield equal ? null : both(shape, one, other);
+            }
+        };
     }
 
     private static @Nullable Difference ofRecords(RecordShape shape, Object one, Object other) {

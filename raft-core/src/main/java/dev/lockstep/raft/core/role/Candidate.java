@@ -162,28 +162,33 @@ public final class Candidate extends RoleState {
 
     @Override
     public void onMessage(ReplicaId from, Message message) {
-        if (message instanceof PreVoteReply reply) {
-            onPreVoteReply(from, reply);
-        } else if (message instanceof VoteReply reply) {
-            state.health.elections.voteArrived();
-            if (!preVote) {
-                tally.record(from, reply.granted());
-                if (!reply.granted() && !tally.canWinWith(state.env::isReachable)) {
-                    state.health.elections.electionLost();
+        switch (message) {
+            case PreVoteReply reply -> onPreVoteReply(from, reply);
+            case VoteReply reply -> {
+                state.health.elections.voteArrived();
+                if (!preVote) {
+                    tally.record(from, reply.granted());
+                    if (!reply.granted() && !tally.canWinWith(state.env::isReachable)) {
+                        state.health.elections.electionLost();
+                    }
+                    conclude();
                 }
-                conclude();
             }
-        } else if (message instanceof AppendEntries
-                || message instanceof Heartbeat
-                || message instanceof RequestSleep
-                || message instanceof InstallSnapshot
-                || message instanceof InstallPosition) {
-            roles.becomeFollower(state.terms.current());
-            roles.current().onMessage(from, message);
-        } else if (message instanceof Resignation) {
-            boolean unusedNews = state.knownLeader.resigns(from); // its appends may still arrive
-        } else if (message instanceof RequestReadIndex request) {
-            onRead(new Ticket(from, request.id()), request.byLease());
+            case AppendEntries _,
+                    Heartbeat _,
+                    RequestSleep _,
+                    InstallSnapshot _,
+                    InstallPosition _ -> {
+                roles.becomeFollower(state.terms.current());
+                roles.current().onMessage(from, message);
+            }
+            case Resignation _ -> {
+                boolean unusedNews =
+                        state.knownLeader.resigns(from); // its appends may still arrive
+            }
+            case RequestReadIndex request ->
+                    onRead(new Ticket(from, request.id()), request.byLease());
+            default -> {}
         }
     }
 

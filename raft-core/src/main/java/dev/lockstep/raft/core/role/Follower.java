@@ -126,41 +126,45 @@ public final class Follower extends RoleState {
     }
 
     private void onRareMessage(ReplicaId from, Message message) {
-        if (message instanceof RequestSleep request) {
-            onRequestSleep(from, request);
-        } else if (message instanceof InstallSnapshot offer) {
-            hear(from);
-            state.health.fullDiskLag.committed(offer.position().index());
-            if (!appends.onInstallSnapshot(from, offer)) {
-                if (!state.bootstrap.requiresSnapshot()) {
-                    state.snapshotFetcher().forgetFirstIndex();
+        switch (message) {
+            case RequestSleep request -> onRequestSleep(from, request);
+            case InstallSnapshot offer -> {
+                hear(from);
+                state.health.fullDiskLag.committed(offer.position().index());
+                if (!appends.onInstallSnapshot(from, offer)) {
+                    if (!state.bootstrap.requiresSnapshot()) {
+                        state.snapshotFetcher().forgetFirstIndex();
+                    }
+                    state.snapshotFetcher().onOffer(from, offer);
                 }
-                state.snapshotFetcher().onOffer(from, offer);
             }
-        } else if (message instanceof InstallPosition offer) {
-            hear(from);
-            if (!appends.onInstallPosition(from, offer.meta()) && state.env.self().isWitness()) {
-                state.snapshotTaker.store(offer.meta());
+            case InstallPosition offer -> {
+                hear(from);
+                if (!appends.onInstallPosition(from, offer.meta())
+                        && state.env.self().isWitness()) {
+                    state.snapshotTaker.store(offer.meta());
+                }
             }
-        } else if (message instanceof ReadIndexReply reply) {
-            onReadIndexReply(reply);
-        } else if (message instanceof TimeoutNow) {
-            // Learners and witnesses ignore the request.
-            boolean mayLead =
-                    state.configurations.membership().isVoter(state.env.self())
-                            && !state.env.self().isWitness();
-            if (mayLead && !state.corrupt.exist() && !state.health.differs()) {
-                Candidate.startElection(state, roles, true);
+            case ReadIndexReply reply -> onReadIndexReply(reply);
+            case TimeoutNow _ -> {
+                // Learners and witnesses ignore the request.
+                boolean mayLead =
+                        state.configurations.membership().isVoter(state.env.self())
+                                && !state.env.self().isWitness();
+                if (mayLead && !state.corrupt.exist() && !state.health.differs()) {
+                    Candidate.startElection(state, roles, true);
+                }
             }
-        } else if (message instanceof Resignation) {
-            if (state.knownLeader.resigns(from)) {
-                timer.restartSoon();
+            case Resignation _ -> {
+                if (state.knownLeader.resigns(from)) {
+                    timer.restartSoon();
+                }
             }
-        } else if (message instanceof StateVerdict verdict
-                && from.equals(state.knownLeader.replica())) {
-            state.divergence().onVerdict(verdict);
-        } else if (message instanceof RequestReadIndex request) {
-            super.onRead(new Ticket(from, request.id()), request.byLease());
+            case StateVerdict verdict when from.equals(state.knownLeader.replica()) ->
+                    state.divergence().onVerdict(verdict);
+            case RequestReadIndex request ->
+                    super.onRead(new Ticket(from, request.id()), request.byLease());
+            default -> {}
         }
     }
 

@@ -33,35 +33,22 @@ public final class MessageCoverage implements Consumer<Envelope> {
     }
 
     private static @Nullable String conditionOf(Message message) {
-        if (message instanceof VoteReply reply) {
-            return reply.granted() ? null : "vote refused";
-        }
-        if (message instanceof PreVoteReply reply) {
-            return reply.granted() ? null : "pre-vote refused";
-        }
-        if (message instanceof ReadIndexReply reply) {
-            return reply.granted() ? null : "read refused, to be asked again";
-        }
-        if (message instanceof ProposalReply reply) {
-            return reply.outcome() == ProposalReply.Outcome.DONE
-                    ? null
-                    : "forwarded proposal ends as " + reply.outcome();
-        }
-        if (message instanceof RequestVote request) {
-            return request.transfer() ? "campaign for a transfer" : null;
-        }
-        if (message instanceof SleepReply reply && reply.attempt() == 0) {
-            return "follower wakes its leader";
-        }
-        if (message instanceof HostAnswer answer && !answer.wrong().isEmpty()) {
-            return "sleeper is told that nobody leads it from there";
-        }
-        if (message instanceof AppendRejected) {
-            return "append rejected";
-        }
-        if (message instanceof ForwardProposal) {
-            return "proposal forwarded";
-        }
-        return message instanceof TimeoutNow ? "leader asked for a transfer" : null;
+        return switch (message) {
+            case VoteReply reply -> reply.granted() ? null : "vote refused";
+            case PreVoteReply reply -> reply.granted() ? null : "pre-vote refused";
+            case ReadIndexReply reply -> reply.granted() ? null : "read refused, to be asked again";
+            case ProposalReply reply ->
+                    reply.outcome() == ProposalReply.Outcome.DONE
+                            ? null
+                            : "forwarded proposal ends as " + reply.outcome();
+            case RequestVote request -> request.transfer() ? "campaign for a transfer" : null;
+            case SleepReply reply when reply.attempt() == 0 -> "follower wakes its leader";
+            case HostAnswer answer when !answer.wrong().isEmpty() ->
+                    "sleeper is told that nobody leads it from there";
+            case AppendRejected _ -> "append rejected";
+            case ForwardProposal _ -> "proposal forwarded";
+            case TimeoutNow _ -> "leader asked for a transfer";
+            default -> null;
+        };
     }
 }

@@ -9,10 +9,10 @@ import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
-import dev.lockstep.raft.testkit.core.IgnoringRunner;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * advances it to the core's deadline. Applying is immediate, and so is syncing unless the action is
  * slow.
  */
-final class LiveServer extends IgnoringRunner {
+final class LiveServer implements Consumer<Effect> {
     /** Far from zero, so that unset times are in the distant past. */
     private static final long FIRST_NANOS = 1L << 40;
 
@@ -242,13 +242,27 @@ final class LiveServer extends IgnoringRunner {
     // ---- effects ----
 
     @Override
-    public void persist(Effect.Persist effect) {
+    public void accept(Effect effect) {
+        switch (effect) {
+            case Effect.Persist persist -> persist(persist);
+            case Effect.Send send -> send(send);
+            case Effect.Apply apply -> apply(apply);
+            case Effect.Load load -> load(load);
+            case Effect.ReadReady ready -> readsReady.add(ready);
+            // Logs stay far below the snapshot threshold.
+            case Effect.Snapshots task ->
+                    throw new IllegalStateException(
+                            "unexpected snapshot task during exploration: " + task);
+            default -> {}
+        }
+    }
+
+    private void persist(Effect.Persist effect) {
         wrote = true;
         unsynced.addLast(new Write(effect, new ArrayList<>()));
     }
 
-    @Override
-    public void send(Effect.Send effect) {
+    private void send(Effect.Send effect) {
         @Nullable Write last = unsynced.peekLast();
         if (effect.afterPersist() && last != null) {
             last.sends.add(effect);
@@ -257,8 +271,7 @@ final class LiveServer extends IgnoringRunner {
         }
     }
 
-    @Override
-    public void apply(Effect.Apply effect) {
+    private void apply(Effect.Apply effect) {
         for (Entry entry : effect.entries()) {
             dispatched++;
             if (entry.index() != dispatched || dispatched > core.commitIndex()) {
@@ -268,20 +281,8 @@ final class LiveServer extends IgnoringRunner {
         due.add(new Event.Applied(dispatched));
     }
 
-    @Override
-    public void load(Effect.Load effect) {
+    private void load(Effect.Load effect) {
         List<Entry> log = log();
         due.add(new Event.Loaded(effect.from(), log.subList((int) effect.from() - 1, log.size())));
-    }
-
-    @Override
-    public void readReady(Effect.ReadReady effect) {
-        readsReady.add(effect);
-    }
-
-    /** Logs stay far below the snapshot threshold. */
-    @Override
-    public void snapshots(Effect.Snapshots effect) {
-        throw new IllegalStateException("unexpected snapshot task during exploration: " + effect);
     }
 }

@@ -28,11 +28,12 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A core whose writes become durable, and whose messages are delivered, only on command. */
-final class ScenarioNode implements Effect.Runner {
+final class ScenarioNode implements Consumer<Effect> {
     private static final long MILLI = 1_000_000;
 
     /** The log on disk. */
@@ -319,13 +320,42 @@ final class ScenarioNode implements Effect.Runner {
     }
 
     @Override
-    public void persist(Effect.Persist effect) {
+    public void accept(Effect effect) {
+        switch (effect) {
+            case Effect.Persist persist -> persist(persist);
+            case Effect.Send send -> send(send);
+            case Effect.Apply apply -> say("apply " + EffectText.entries(apply.entries()));
+            case Effect.Load load -> load(load);
+            case Effect.ReadReady ready -> readReady(ready);
+            case Effect.StatesCompared compared ->
+                    say("states at " + compared.index() + ": " + compared.outcome());
+            case Effect.TransferAborted aborted ->
+                    say("transfer #" + aborted.id() + " aborted: " + aborted.reason());
+            case Effect.ReadRefused refused -> say("read #" + refused.id() + " refused");
+            case Effect.ChangeDone done -> say("change #" + done.id() + " done at " + done.index());
+            case Effect.ChangeRefused refused ->
+                    say("change #" + refused.id() + " refused: " + refused.reason());
+            case Effect.ConfigurationChanged changed -> configurationChanged(changed);
+            case Effect.Warned warned ->
+                    say("warned " + (warned.fault() == null ? "no more" : warned.fault().code()));
+            case Effect.RoleChanged changed ->
+                    say(
+                            changed.role()
+                                    + " term="
+                                    + changed.term()
+                                    + " leader="
+                                    + EffectText.node(changed.leader()));
+            case Effect.Snapshots task -> snapshots.run(task.work());
+            case Effect.Halt halt -> say("halt " + halt.fault().code());
+        }
+    }
+
+    private void persist(Effect.Persist effect) {
         unsynced.addLast(effect);
         say(EffectText.of(effect));
     }
 
-    @Override
-    public void send(Effect.Send effect) {
+    private void send(Effect.Send effect) {
         say(EffectText.of(effect));
         if (effect.afterPersist() && !unsynced.isEmpty()) {
             waiting.add(new Waiting(persists + unsynced.size(), effect));
@@ -334,50 +364,17 @@ final class ScenarioNode implements Effect.Runner {
         }
     }
 
-    @Override
-    public void apply(Effect.Apply effect) {
-        say("apply " + EffectText.entries(effect.entries()));
-    }
-
-    @Override
-    public void load(Effect.Load effect) {
+    private void load(Effect.Load effect) {
         loads.add(effect);
         say("load from=" + effect.from());
     }
 
-    @Override
-    public void readReady(Effect.ReadReady effect) {
+    private void readReady(Effect.ReadReady effect) {
         String how = effect.lease() == null ? "" : " by lease";
         say("read #" + effect.id() + " may run at " + effect.index() + how);
     }
 
-    @Override
-    public void statesCompared(Effect.StatesCompared effect) {
-        say("states at " + effect.index() + ": " + effect.outcome());
-    }
-
-    @Override
-    public void transferAborted(Effect.TransferAborted effect) {
-        say("transfer #" + effect.id() + " aborted: " + effect.reason());
-    }
-
-    @Override
-    public void readRefused(Effect.ReadRefused effect) {
-        say("read #" + effect.id() + " refused");
-    }
-
-    @Override
-    public void changeDone(Effect.ChangeDone effect) {
-        say("change #" + effect.id() + " done at " + effect.index());
-    }
-
-    @Override
-    public void changeRefused(Effect.ChangeRefused effect) {
-        say("change #" + effect.id() + " refused: " + effect.reason());
-    }
-
-    @Override
-    public void configurationChanged(Effect.ConfigurationChanged effect) {
+    private void configurationChanged(Effect.ConfigurationChanged effect) {
         configuration = effect;
         if (effect.index() > 0) { // the initial one is reported at every start
             say("configuration " + text(effect));
@@ -390,30 +387,5 @@ final class ScenarioNode implements Effect.Runner {
                 + " "
                 + EffectText.of(told.membership())
                 + (told.committed() ? " committed" : "");
-    }
-
-    @Override
-    public void warned(Effect.Warned effect) {
-        say("warned " + (effect.fault() == null ? "no more" : effect.fault().code()));
-    }
-
-    @Override
-    public void roleChanged(Effect.RoleChanged effect) {
-        say(
-                effect.role()
-                        + " term="
-                        + effect.term()
-                        + " leader="
-                        + EffectText.node(effect.leader()));
-    }
-
-    @Override
-    public void snapshots(Effect.Snapshots effect) {
-        effect.work().runOn(snapshots);
-    }
-
-    @Override
-    public void halt(Effect.Halt effect) {
-        say("halt " + effect.fault().code());
     }
 }

@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** One scenario node's snapshots: distinct ten-byte files that become durable on command. */
-final class ScenarioSnapshots implements SnapshotTask.Runner {
+final class ScenarioSnapshots {
     private static final int BYTES = 10;
 
     private final int node;
@@ -85,15 +85,22 @@ final class ScenarioSnapshots implements SnapshotTask.Runner {
         published.put(id.position().index(), id);
     }
 
-    @Override
-    public void take(SnapshotTask.Take work) {
-        waiting.add(work);
-        output.accept("take snapshot " + text(work.meta()));
+    void run(SnapshotTask task) {
+        switch (task) {
+            case SnapshotTask.Take take -> take(take);
+            case SnapshotTask.Restore restore ->
+                    output.accept("restore snapshot " + text(restore.meta()));
+            case SnapshotTask.SendChunk chunk -> sendChunk(chunk);
+            case SnapshotTask.StoreChunk chunk -> storeChunk(chunk);
+            case SnapshotTask.Abandon _ -> output.accept("drop what was fetched of a snapshot");
+            case SnapshotTask.Drop drop -> drop(drop);
+            case SnapshotTask.WantCopyTurn _, SnapshotTask.WarnOfLag _ -> {}
+        }
     }
 
-    @Override
-    public void restore(SnapshotTask.Restore work) {
-        output.accept("restore snapshot " + text(work.meta()));
+    private void take(SnapshotTask.Take work) {
+        waiting.add(work);
+        output.accept("take snapshot " + text(work.meta()));
     }
 
     private static String text(SnapshotMeta meta) {
@@ -104,8 +111,7 @@ final class ScenarioSnapshots implements SnapshotTask.Runner {
                 + meta.membership().voters().stream().map(EffectText::node).toList();
     }
 
-    @Override
-    public void sendChunk(SnapshotTask.SendChunk work) {
+    private void sendChunk(SnapshotTask.SendChunk work) {
         SnapshotId id = published.get(work.position().index());
         boolean fits = id != null && (work.wanted() == null || work.wanted().equals(id));
         int size = (int) Math.min(work.maxBytes(), BYTES - work.offset());
@@ -117,8 +123,7 @@ final class ScenarioSnapshots implements SnapshotTask.Runner {
                         : SnapshotChunk.NONE);
     }
 
-    @Override
-    public void storeChunk(SnapshotTask.StoreChunk work) {
+    private void storeChunk(SnapshotTask.StoreChunk work) {
         waiting.add(work);
         output.accept(
                 "store "
@@ -129,13 +134,7 @@ final class ScenarioSnapshots implements SnapshotTask.Runner {
                         + work.id());
     }
 
-    @Override
-    public void abandon(SnapshotTask.Abandon work) {
-        output.accept("drop what was fetched of a snapshot");
-    }
-
-    @Override
-    public void drop(SnapshotTask.Drop work) {
+    private void drop(SnapshotTask.Drop work) {
         LogPosition position = work.position();
         output.accept("drop snapshot " + position);
         published.remove(position.index());

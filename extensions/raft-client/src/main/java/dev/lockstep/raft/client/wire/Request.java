@@ -221,14 +221,13 @@ public sealed interface Request extends Body {
         @Override
         public void writeTo(ByteBuf out) {
             Fields.write(out.writeByte(TYPE), group);
-            if (level instanceof ReadLevel.BoundedStaleness stale) {
-                out.writeByte(4).writeLong(stale.bound().toNanos());
-            } else if (level instanceof ReadLevel.Sequential sequential) {
-                out.writeByte(3).writeLong(sequential.atLeastIndex());
-            } else if (level instanceof ReadLevel.Local) {
-                out.writeByte(2).writeLong(0);
-            } else {
-                out.writeByte(level instanceof ReadLevel.Lease ? 1 : 0).writeLong(0);
+            switch (level) {
+                case ReadLevel.Linearizable _ -> out.writeByte(0).writeLong(0);
+                case ReadLevel.Lease _ -> out.writeByte(1).writeLong(0);
+                case ReadLevel.Local _ -> out.writeByte(2).writeLong(0);
+                case ReadLevel.Sequential(long index) -> out.writeByte(3).writeLong(index);
+                case ReadLevel.BoundedStaleness(var bound) ->
+                        out.writeByte(4).writeLong(bound.toNanos());
             }
             Fields.write(out, query);
         }
