@@ -25,8 +25,10 @@ final class SpringInventory
 
     @Override
     protected Long apply(Change change, Command entry, EventSink events) {
-        Add add = (Add) change;
-        return state().stock().merge(add.item(), (long) add.amount(), Long::sum);
+        return switch (change) {
+            case Add(String item, int amount) ->
+                    state().stock().merge(item, (long) amount, Long::sum);
+        };
     }
 
     @Override

@@ -70,22 +70,22 @@ final class JobQueue extends RocksStateMachine<JobQueue.Change, JobQueue.Query, 
     @Override
     protected Result apply(Change change, Transaction tx) {
         long nowMillis = tx.entry().timestampMillis();
-        if (change instanceof Submit submit) {
-            Job job =
-                    new Job(submit.key(), submit.task(), nowMillis + submit.delaySeconds() * 1000L);
-            remove(job.key(), tx);
-            tx.put(JOBS, job.key(), job);
-            tx.put(BY_DUE, new Due(job.dueMillis(), job.key()), "");
-        } else if (change instanceof Cancel cancel) {
-            remove(cancel.key(), tx);
-        } else if (change instanceof Release) {
-            var due = tx.scan(BY_DUE.where().to(nowMillis + 1)).limit(PAGE_ROWS).toList();
-            for (int i = 0; i < due.size(); i++) {
-                Job job = requireNonNull(remove(due.get(i).key().job(), tx));
-                tx.put(OUTBOX, new EventId(tx.entry().position(), i), job);
+        switch (change) {
+            case Submit(JobKey key, String task, int delaySeconds) -> {
+                Job job = new Job(key, task, nowMillis + delaySeconds * 1000L);
+                remove(key, tx);
+                tx.put(JOBS, key, job);
+                tx.put(BY_DUE, new Due(job.dueMillis(), key), "");
             }
-        } else if (change instanceof Acknowledge delivered) {
-            delivered.ids().forEach(id -> tx.delete(OUTBOX, id));
+            case Cancel(JobKey key) -> remove(key, tx);
+            case Release() -> {
+                var due = tx.scan(BY_DUE.where().to(nowMillis + 1)).limit(PAGE_ROWS).toList();
+                for (int i = 0; i < due.size(); i++) {
+                    Job job = requireNonNull(remove(due.get(i).key().job(), tx));
+                    tx.put(OUTBOX, new EventId(tx.entry().position(), i), job);
+                }
+            }
+            case Acknowledge(List<EventId> ids) -> ids.forEach(id -> tx.delete(OUTBOX, id));
         }
         return new Done();
     }
@@ -107,11 +107,15 @@ final class JobQueue extends RocksStateMachine<JobQueue.Change, JobQueue.Query, 
 
     @Override
     protected Result read(Query query, ReadView view) {
-        if (query instanceof ListJobs list) {
-            var rows = view.scan(JOBS.where(list.tenant()).after(list.after()));
-            return new Jobs(rows.limit(PAGE_ROWS).map(Row::value).toList());
-        }
-        var rows = view.scan(OUTBOX).limit(PAGE_ROWS);
-        return new Events(rows.map(row -> new Event(row.key(), row.value())).toList());
+        return switch (query) {
+            case ListJobs list -> {
+                var rows = view.scan(JOBS.where(list.tenant()).after(list.after()));
+                yield new Jobs(rows.limit(PAGE_ROWS).map(Row::value).toList());
+            }
+            case ListOutbox() -> {
+                var rows = view.scan(OUTBOX).limit(PAGE_ROWS);
+                yield new Events(rows.map(row -> new Event(row.key(), row.value())).toList());
+            }
+        };
     }
 }

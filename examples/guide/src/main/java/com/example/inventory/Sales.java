@@ -41,19 +41,27 @@ final class Sales extends RocksStateMachine<Sales.Change, String, Long> {
 
     @Override
     protected Long apply(Change change, Transaction tx) {
-        if (change instanceof Sale sale) {
-            long cents = read(sale.shop(), tx) + sale.cents();
-            if (tx.getOrDefault(VERSION, "", Version.V1) == Version.V1) {
-                tx.put(OLD, sale.shop(), cents); // exactly as in the previous release
-                return cents;
-            }
-            putNew(sale.shop(), cents + FEE, tx);
-            return cents + FEE;
+        return switch (change) {
+            case Sale sale -> add(sale, tx);
+            case EnableV2() -> enableV2(tx);
+        };
+    }
+
+    private long add(Sale sale, Transaction tx) {
+        long cents = read(sale.shop(), tx) + sale.cents();
+        if (tx.getOrDefault(VERSION, "", Version.V1) == Version.V1) {
+            tx.put(OLD, sale.shop(), cents); // exactly as in the previous release
+            return cents;
         }
-        tx.put(VERSION, "", Version.V2); // the command is EnableV2
+        putNew(sale.shop(), cents + FEE, tx);
+        return cents + FEE;
+    }
+
+    private static long enableV2(Transaction tx) {
+        tx.put(VERSION, "", Version.V2);
         var rows = tx.scan(OLD).limit(1000).toList();
         rows.forEach(row -> putNew(row.key(), row.value(), tx));
-        return (long) rows.size();
+        return rows.size();
     }
 
     private static void putNew(String shop, long cents, Transaction tx) {

@@ -17,7 +17,7 @@ class ReadmeLockTest {
 
     @Test
     @Tag("slow")
-    void lockExampleRunsAndExits(@TempDir Path directory) throws Exception {
+    void lockExampleRunsWithoutAWarningAndExits(@TempDir Path directory) throws Exception {
         String source =
                 Files.readString(Path.of("../../README.md"))
                         .split("```java", 2)[1]
@@ -41,7 +41,9 @@ class ReadmeLockTest {
                         .start();
         try {
             assertThat(process.waitFor(2, TimeUnit.MINUTES)).as("the program ends").isTrue();
-            assertThat(Files.readString(output)).containsPattern("restocking with token [1-9]");
+            assertThat(Files.readString(output))
+                    .containsPattern("restocking with token [1-9]")
+                    .doesNotContain("WARN");
             assertThat(process.exitValue()).isZero();
         } finally {
             process.destroyForcibly();

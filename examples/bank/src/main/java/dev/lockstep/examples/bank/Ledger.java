@@ -59,13 +59,20 @@ final class Ledger extends RocksStateMachine<Request, Query, Result> {
 
     @Override
     protected Result apply(Request request, Transaction tx) {
-        if (request instanceof Open open) {
-            if (tx.get(ACCOUNTS, open.account()) == null) {
-                tx.put(ACCOUNTS, open.account(), new Account(open.cents(), 0, 0));
-            }
-            return Status.COMPLETED;
+        return switch (request) {
+            case Open open -> open(tx, open);
+            case Step step -> step(tx, step);
+        };
+    }
+
+    private static Status open(Transaction tx, Open open) {
+        if (tx.get(ACCOUNTS, open.account()) == null) {
+            tx.put(ACCOUNTS, open.account(), new Account(open.cents(), 0, 0));
         }
-        Step step = (Step) request;
+        return Status.COMPLETED;
+    }
+
+    private static Status step(Transaction tx, Step step) {
         Payment payment = step.payment();
         return switch (step.action()) {
             case BEGIN -> begin(tx, payment);
@@ -147,18 +154,19 @@ final class Ledger extends RocksStateMachine<Request, Query, Result> {
 
     @Override
     protected Result read(Query query, ReadView view) {
-        if (query instanceof GetAccount get) {
-            Account account = view.get(ACCOUNTS, get.name());
-            return account == null ? Status.NOT_FOUND : account;
-        }
-        if (query instanceof ListUnfinished page) {
-            return new Page(
-                    view.scan(queue(page.kind()), page.afterKey() + "\0", null)
-                            .limit(PAGE_SIZE)
-                            .map(Row::value)
-                            .toList());
-        }
-        return status(view, OUTGOING, ((GetStatus) query).payment());
+        return switch (query) {
+            case GetAccount get -> {
+                Account account = view.get(ACCOUNTS, get.name());
+                yield account == null ? Status.NOT_FOUND : account;
+            }
+            case ListUnfinished page ->
+                    new Page(
+                            view.scan(queue(page.kind()), page.afterKey() + "\0", null)
+                                    .limit(PAGE_SIZE)
+                                    .map(Row::value)
+                                    .toList());
+            case GetStatus(Payment payment) -> status(view, OUTGOING, payment);
+        };
     }
 
     private static Status status(ReadView view, Table<String, Progress> table, Payment payment) {

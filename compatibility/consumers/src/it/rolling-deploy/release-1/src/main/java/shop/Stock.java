@@ -32,9 +32,12 @@ final class Stock extends JsonStateMachine<Stock.State, Stock.Change, Stock.Coun
 
     @Override
     protected Level apply(Change change, Command entry, EventSink events) {
-        Add add = (Add) change;
-        state().deliveries().add(new Delivery(add.item()));
-        return new Level(state().items().merge(add.item(), add.amount(), Long::sum));
+        return switch (change) {
+            case Add(String item, long amount) -> {
+                state().deliveries().add(new Delivery(item));
+                yield new Level(state().items().merge(item, amount, Long::sum));
+            }
+        };
     }
 
     @Override

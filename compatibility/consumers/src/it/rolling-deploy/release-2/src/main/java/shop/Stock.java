@@ -39,13 +39,14 @@ final class Stock extends JsonStateMachine<Stock.State, Stock.Change, Stock.Coun
 
     @Override
     protected Level apply(Change change, Command entry, EventSink events) {
-        if (change instanceof Take take) {
-            return change(take.item(), -take.amount());
-        }
-        Add add = (Add) change;
-        long atMillis = DATES_DELIVERIES ? entry.timestampMillis() : 0;
-        state().deliveries().add(new Delivery(add.item(), atMillis));
-        return change(add.item(), add.amount());
+        return switch (change) {
+            case Take(String item, long amount) -> change(item, -amount);
+            case Add(String item, long amount) -> {
+                long atMillis = DATES_DELIVERIES ? entry.timestampMillis() : 0;
+                state().deliveries().add(new Delivery(item, atMillis));
+                yield change(item, amount);
+            }
+        };
     }
 
     private Level change(String item, long amount) {

@@ -117,7 +117,10 @@ public final class KvStore implements PublishingStateMachine {
                 request instanceof Request.Tick ? RECLAIM_KEYS_PER_TICK : RECLAIM_KEYS_PER_BATCH);
         lastIndex = command.position().index();
         Payload answer =
-                request instanceof Request.Batch batch ? run(batch.operations()) : Payload.EMPTY;
+                switch (request) {
+                    case Request.Batch batch -> run(batch.operations());
+                    case Request.Tick _, Request.Query _, Request.Fingerprint _ -> Payload.EMPTY;
+                };
         count();
         return answer;
     }
@@ -184,13 +187,13 @@ public final class KvStore implements PublishingStateMachine {
     @Override
     public Payload query(Payload payload) {
         Request request = Request.read(payload);
-        if (request instanceof Request.Query query) {
-            return answer(query);
-        }
-        if (request instanceof Request.Fingerprint) {
-            return Digest.of(lastIndex, space).toPayload();
-        }
-        throw new IllegalArgumentException("not a query: " + request.getClass().getSimpleName());
+        return switch (request) {
+            case Request.Query query -> answer(query);
+            case Request.Fingerprint _ -> Digest.of(lastIndex, space).toPayload();
+            case Request.Batch _, Request.Tick _ ->
+                    throw new IllegalArgumentException(
+                            "not a query: " + request.getClass().getSimpleName());
+        };
     }
 
     @Override
