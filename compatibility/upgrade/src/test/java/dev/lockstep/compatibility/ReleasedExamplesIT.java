@@ -81,9 +81,12 @@ class ReleasedExamplesIT {
         example(name).test(tags).requireSuccess();
     }
 
-    /** The build of today's example has run the others, on the same code. */
+    /**
+     * The build of today's example runs the others, on the same code. The KV server's slow tests
+     * concern the server, which holds no sample, so they run only in that build.
+     */
     @ParameterizedTest
-    @ValueSource(strings = {"bank", "guide", "kv"})
+    @ValueSource(strings = {"bank", "guide"})
     void examplePassesItsSlowTestsOfChangedCode(String name) throws Exception {
         example(name).testChanged("slow & !long", Breaks.ROOT.resolve("examples/" + name));
     }
