@@ -691,6 +691,24 @@ class StaleEntitiesTest {
     }
 
     @Test
+    void elementInsertedIntoARefreshedListIsSaved() {
+        Crate crate = crate();
+        assertThat(crate.parcels).isEmpty();
+        rival.update("INSERT INTO Parcel (id, crate_id) VALUES (-1, 1)");
+        Parcel first = new Parcel();
+        first.crate = crate;
+
+        shop.locked(
+                "crate",
+                () -> {
+                    crate.parcels.add(0, first);
+                    return first;
+                });
+
+        assertThat(rival.queryForList("SELECT id FROM Parcel")).hasSize(2);
+    }
+
+    @Test
     void elementWithoutAnIdIsRefusedBesideAnothersElement() {
         Crate crate = crate();
         assertThat(crate.parcels).isEmpty();
