@@ -69,17 +69,18 @@
         <jspecify.version>1.0.1</jspecify.version>
         <kotlin.version>2.5.0</kotlin.version>
         <logback.version>1.6.10</logback.version>
+        <!-- For the KV server and the command, which turn off the events that the profile "maven" describes. -->
+        <latest-netty.version>4.2.22.Final</latest-netty.version>
         <protobuf.version>4.37.1</protobuf.version>
         <oldest-protobuf.version>3.25.9</oldest-protobuf.version>
         <slf4j.version>2.0.20</slf4j.version>
         <spring-boot-3.version>3.5.16</spring-boot-3.version>
         <spring-boot-4.version>4.2.1</spring-boot-4.version>
-        <spring-framework.version>6.2.19</spring-framework.version>
-        <hibernate.version>6.6.53.Final</hibernate.version>
-        <next-hibernate.version>7.4.18.Final</next-hibernate.version>
+        <spring-framework.version>7.1.1</spring-framework.version>
+        <hibernate.version>7.4.18.Final</hibernate.version>
         <h2.version>2.6.260</h2.version>
-        <spring-integration.version>6.5.10</spring-integration.version>
-        <shedlock.version>7.12.0</shedlock.version>
+        <spring-integration.version>7.2.1</spring-integration.version>
+        <shedlock.version>7.13.0</shedlock.version>
         <micrometer-tracing.version>1.8.1</micrometer-tracing.version>
         <opentelemetry.version>1.69.1</opentelemetry.version>
         <picocli.version>4.7.7</picocli.version>

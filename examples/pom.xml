@@ -31,6 +31,17 @@
         <maven.javadoc.skip>true</maven.javadoc.skip>
         <maven.source.skip>true</maven.source.skip>
     </properties>
+    <dependencyManagement>
+        <dependencies>
+            <dependency>
+                <!-- An application gets this version from Spring Boot's parent or BOM. -->
+                <groupId>org.springframework.boot</groupId>
+                <artifactId>spring-boot-starter</artifactId>
+                <version>${spring-boot-4.version}</version>
+            </dependency>
+        </dependencies>
+    </dependencyManagement>
+
     <build>
         <plugins>
             <plugin>

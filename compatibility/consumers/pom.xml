@@ -19,7 +19,6 @@
         <grpc.version>1.86.0</grpc.version>
         <kotlinx-coroutines.version>1.11.0</kotlinx-coroutines.version>
         <older-protobuf.version>4.28.2</older-protobuf.version>
-        <protobuf-util.version>3.25.9</protobuf-util.version>
         <oldest-slf4j.version>1.7.36</oldest-slf4j.version>
         <exec-plugin.version>3.8.1</exec-plugin.version>
         <invoker-plugin.version>3.11.0</invoker-plugin.version>
@@ -206,30 +205,4 @@
             </plugin>
         </plugins>
     </build>
-
-    <profiles>
-        <profile>
-            <!-- The whole CI run omits the slowest project; see .ci/run. -->
-            <id>sample</id>
-            <activation>
-                <property>
-                    <name>lockstep.sample</name>
-                    <value>true</value>
-                </property>
-            </activation>
-            <build>
-                <plugins>
-                    <plugin>
-                        <groupId>org.apache.maven.plugins</groupId>
-                        <artifactId>maven-invoker-plugin</artifactId>
-                        <configuration>
-                            <pomExcludes combine.children="append">
-                                <pomExclude>rolling-deploy/pom.xml</pomExclude>
-                            </pomExcludes>
-                        </configuration>
-                    </plugin>
-                </plugins>
-            </build>
-        </profile>
-    </profiles>
 </project>

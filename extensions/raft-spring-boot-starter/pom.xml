@@ -18,6 +18,8 @@
 
     <properties>
         <jackson-annotations.version>2.23</jackson-annotations.version>
+        <!-- The version that applications see. A later one would raise a Gradle application from 3.5. -->
+        <spring-boot.version>${spring-boot-3.version}</spring-boot.version>
     </properties>
 
     <dependencies>
@@ -45,19 +47,19 @@
         <dependency>
             <groupId>org.springframework.boot</groupId>
             <artifactId>spring-boot-starter</artifactId>
-            <version>${spring-boot-3.version}</version>
+            <version>${spring-boot.version}</version>
         </dependency>
         <dependency>
-            <groupId>org.springframework.boot</groupId>
-            <artifactId>spring-boot-actuator</artifactId>
-            <version>${spring-boot-3.version}</version>
-            <optional>true</optional>
-        </dependency>
-        <dependency>
-            <!-- Spring Boot 4 has its health types here, in another package. -->
             <groupId>org.springframework.boot</groupId>
             <artifactId>spring-boot-health</artifactId>
             <version>${spring-boot-4.version}</version>
+            <optional>true</optional>
+        </dependency>
+        <dependency>
+            <!-- Spring Boot 3.5 has its health types here, in another package. -->
+            <groupId>org.springframework.boot</groupId>
+            <artifactId>spring-boot-actuator</artifactId>
+            <version>${spring-boot-3.version}</version>
             <optional>true</optional>
             <exclusions>
                 <exclusion>
@@ -118,20 +120,8 @@
         <dependency>
             <groupId>org.springframework.boot</groupId>
             <artifactId>spring-boot-test</artifactId>
-            <version>${spring-boot-3.version}</version>
+            <version>${spring-boot-4.version}</version>
             <scope>test</scope>
-        </dependency>
-        <dependency>
-            <groupId>org.springframework.boot</groupId>
-            <artifactId>spring-boot-actuator-autoconfigure</artifactId>
-            <version>${spring-boot-3.version}</version>
-            <scope>test</scope>
-            <exclusions>
-                <exclusion>
-                    <groupId>*</groupId>
-                    <artifactId>*</artifactId>
-                </exclusion>
-            </exclusions>
         </dependency>
         <dependency>
             <groupId>io.micrometer</groupId>
@@ -186,29 +176,27 @@
     <build>
         <plugins>
             <plugin>
-                <!-- For NextHibernateTest. -->
+                <!-- Gives the tests Spring Boot 4's Actuator in place of 3.5's. -->
                 <groupId>org.apache.maven.plugins</groupId>
-                <artifactId>maven-dependency-plugin</artifactId>
-                <executions>
-                    <execution>
-                        <id>next-hibernate</id>
-                        <phase>process-test-resources</phase>
-                        <goals>
-                            <goal>copy</goal>
-                        </goals>
-                        <configuration>
-                            <artifactItems>
-                                <artifactItem>
-                                    <groupId>org.hibernate.orm</groupId>
-                                    <artifactId>hibernate-core</artifactId>
-                                    <version>${next-hibernate.version}</version>
-                                </artifactItem>
-                            </artifactItems>
-                            <outputDirectory>${project.build.directory}/next-hibernate</outputDirectory>
-                            <stripVersion>true</stripVersion>
-                        </configuration>
-                    </execution>
-                </executions>
+                <artifactId>maven-surefire-plugin</artifactId>
+                <configuration>
+                    <classpathDependencyExcludes>
+                        <exclude>org.springframework.boot:spring-boot-actuator</exclude>
+                    </classpathDependencyExcludes>
+                    <additionalClasspathDependencies>
+                        <dependency>
+                            <groupId>org.springframework.boot</groupId>
+                            <artifactId>spring-boot-actuator-autoconfigure</artifactId>
+                            <version>${spring-boot-4.version}</version>
+                            <exclusions>
+                                <exclusion>
+                                    <groupId>org.springframework.boot</groupId>
+                                    <artifactId>spring-boot</artifactId>
+                                </exclusion>
+                            </exclusions>
+                        </dependency>
+                    </additionalClasspathDependencies>
+                </configuration>
             </plugin>
             <plugin>
                 <!-- No module-info.java: Spring's jars are automatic modules too. -->
@@ -260,4 +248,19 @@
             </plugin>
         </plugins>
     </build>
+
+    <profiles>
+        <profile>
+            <!-- Active only beside the sources. The consumer project spring-boot-3 checks the result on 3.5. -->
+            <id>latest-spring-boot</id>
+            <activation>
+                <file>
+                    <exists>${basedir}/src/main/java/dev/lockstep/raft/spring</exists>
+                </file>
+            </activation>
+            <properties>
+                <spring-boot.version>${spring-boot-4.version}</spring-boot.version>
+            </properties>
+        </profile>
+    </profiles>
 </project>

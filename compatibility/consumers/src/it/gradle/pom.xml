@@ -32,6 +32,7 @@
                                 <argument>-Pboot4=@spring-boot-4.version@</argument>
                                 <argument>-Pshedlock=@shedlock.version@</argument>
                                 <argument>-Psources=@project.build.directory@/shared-sources</argument>
+                                <argument>-Ptutorial=@project.basedir@/../../docs/guides/getting-started.md</argument>
                                 <argument>-PlocalRepository=${settings.localRepository}</argument>
                                 <argument>-PremoteRepository=${consumer.repository}</argument>
                                 <argument>run</argument>

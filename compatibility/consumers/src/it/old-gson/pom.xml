@@ -22,7 +22,7 @@
         <dependency>
             <groupId>com.google.protobuf</groupId>
             <artifactId>protobuf-java-util</artifactId>
-            <version>@protobuf-util.version@</version>
+            <version>@oldest-protobuf.version@</version>
         </dependency>
         <dependency>
             <groupId>dev.lockstep</groupId>

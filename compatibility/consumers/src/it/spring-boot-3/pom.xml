@@ -12,7 +12,10 @@
     </parent>
 
     <artifactId>spring-boot-3</artifactId>
-    <description>A WebFlux application in which Spring Boot chooses the Netty, Micrometer and SLF4J versions.</description>
+    <description>
+        A WebFlux application in which Spring Boot chooses the Netty, Micrometer and SLF4J versions. The starter is
+        compiled against Spring Boot 4, so this project also links all its classes, and runs its JPA tests on Hibernate 6.
+    </description>
 
     <properties>
         <consumer.excludes>**/PlainConsumer.java</consumer.excludes>
@@ -57,5 +60,82 @@
             <artifactId>shedlock-core</artifactId>
             <version>@shedlock.version@</version>
         </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-testkit</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-shards</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>org.springframework</groupId>
+            <artifactId>spring-orm</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>org.hibernate.orm</groupId>
+            <artifactId>hibernate-core</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>com.h2database</groupId>
+            <artifactId>h2</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>io.micrometer</groupId>
+            <artifactId>micrometer-tracing</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>org.junit.jupiter</groupId>
+            <artifactId>junit-jupiter</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>org.assertj</groupId>
+            <artifactId>assertj-core</artifactId>
+            <scope>test</scope>
+        </dependency>
     </dependencies>
+
+    <build>
+        <plugins>
+            <plugin>
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-compiler-plugin</artifactId>
+                <executions>
+                    <execution>
+                        <id>default-testCompile</id>
+                        <configuration>
+                            <compileSourceRoots combine.self="override">
+                                <root>${project.basedir}/src/test/java</root>
+                                <root>@project.basedir@/../../extensions/raft-spring-boot-starter/src/test/java</root>
+                            </compileSourceRoots>
+                            <testIncludes>
+                                <include>**/StarterLinksTest.java</include>
+                                <include>**/StaleEntitiesTest.java</include>
+                            </testIncludes>
+                        </configuration>
+                    </execution>
+                </executions>
+            </plugin>
+            <plugin>
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-surefire-plugin</artifactId>
+                <version>@surefire-plugin.version@</version>
+                <configuration>
+                    <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</argLine>
+                    <failIfNoTests>true</failIfNoTests>
+                    <redirectTestOutputToFile>true</redirectTestOutputToFile>
+                    <systemPropertyVariables>
+                        <logback.configurationFile>@project.basedir@/../../.mvn/logback-test.xml</logback.configurationFile>
+                    </systemPropertyVariables>
+                </configuration>
+            </plugin>
+        </plugins>
+    </build>
 </project>

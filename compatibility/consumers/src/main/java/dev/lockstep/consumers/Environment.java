@@ -10,13 +10,18 @@ import java.util.regex.Pattern;
 final class Environment {
     private Environment() {}
 
+    public static void main(String[] args) throws ClassNotFoundException {
+        verify(args[0]);
+    }
+
     static void verify(String project) throws ClassNotFoundException {
         if (!Environment.class.desiredAssertionStatus()) {
             throw new IllegalStateException("The checks are assertions. Run with -ea.");
         }
         switch (project) {
             case "spring-boot-3" -> {
-                loadedFrom("org.springframework.boot.Banner", "spring-boot-3.5.");
+                oneLine("spring-boot-", "3.5");
+                oneLine("spring-core-", "6.2");
                 loadedFrom("io.netty.channel.Channel", "netty-transport-4.1.");
                 loadedFrom("io.micrometer.core.instrument.Meter", "micrometer-core-1.15.");
             }
@@ -25,7 +30,7 @@ final class Environment {
                 loadedFrom("io.netty.channel.Channel", "netty-transport-4.2.");
                 loadedFrom("tools.jackson.databind.ObjectMapper", "jackson-databind-3.");
             }
-            case "gradle-bom" -> oneLine("netty-", "4.1");
+            case "gradle-tutorial" -> oneLine("netty-", "4.2");
             case "gradle-boot-3" -> {
                 verify("spring-boot-3");
                 // Native epoll fails to link beside another patch release of Netty's core.
@@ -47,17 +52,17 @@ final class Environment {
                 loadedFrom("com.google.protobuf.Message", "protobuf-java-3.25.");
             }
             case "protobuf-4" -> loadedFrom("com.google.protobuf.Message", "protobuf-java-4.28.");
-            case "slf4j-1.7" -> loadedFrom("org.slf4j.Logger", "slf4j-api-1.7.");
             case "module-path" -> {
                 assert Environment.class.getModule().isNamed() : "the application is not a module";
                 assert RaftHost.class.getModule().isNamed() : "Lockstep is not a module";
                 String path = System.getProperty("jdk.module.path", "");
                 assert !path.contains("jspecify") && !path.contains("junit") : path;
             }
-            case "runtime-image" -> {
+            case "minimal" -> {
+                loadedFrom("org.slf4j.Logger", "slf4j-api-1.7.");
+                // Maven without a BOM gets the version that Lockstep declares.
+                loadedFrom("com.google.protobuf.Message", "protobuf-java-4.");
                 assert ModuleLayer.boot().findModule("jdk.jfr").isEmpty() : "jdk.jfr is present";
-            }
-            case "small-direct-memory" -> {
                 assert !canAllocateDirect((10 << 20) + 1) : "the limit is above 10 MiB";
             }
             default -> throw new IllegalArgumentException("Add a check for project " + project);

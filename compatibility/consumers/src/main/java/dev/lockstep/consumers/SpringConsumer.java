@@ -33,6 +33,7 @@ final class SpringConsumer {
                                 "--lockstep.single-node=true",
                                 "--lockstep.storage.segment-bytes=4MB",
                                 "--lockstep.client-server.listen=127.0.0.1:0",
+                                "--management.endpoint.health.group.readiness.include=readinessState,lockstep",
                                 "--server.address=127.0.0.1",
                                 "--server.port=0");
                 ThreeNodes nodes = new ThreeNodes()) {

@@ -24,6 +24,7 @@ import org.springframework.expression.spel.standard.SpelExpressionParser;
 import org.springframework.integration.support.locks.LockRegistry;
 
 /** Uses the starter's beans, with the Spring versions that the application has chosen. */
+@SuppressWarnings("rawtypes") // LockRegistry has no type parameter in Spring Boot 3.5
 final class SpringStarterScenario {
     private final CountDownLatch elected = new CountDownLatch(3);
     private final RaftGroups groups;

@@ -59,6 +59,7 @@ final class LockKey {
                     Temporal.class);
 
     /** A compiled expression would bypass the converter. */
+    @SuppressWarnings("deprecation") // Spring Framework 6 lacks the replacement
     private static final SpelExpressionParser PARSER =
             new SpelExpressionParser(new SpelParserConfiguration(SpelCompilerMode.OFF, null));
 

@@ -25,15 +25,16 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.WebApplicationType;
-import org.springframework.boot.actuate.autoconfigure.availability.AvailabilityHealthContributorAutoConfiguration;
-import org.springframework.boot.actuate.autoconfigure.availability.AvailabilityProbesAutoConfiguration;
-import org.springframework.boot.actuate.autoconfigure.health.HealthEndpointAutoConfiguration;
-import org.springframework.boot.actuate.health.CompositeHealth;
-import org.springframework.boot.actuate.health.HealthEndpoint;
-import org.springframework.boot.actuate.health.Status;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.health.actuate.endpoint.CompositeHealthDescriptor;
+import org.springframework.boot.health.actuate.endpoint.HealthEndpoint;
+import org.springframework.boot.health.autoconfigure.actuate.endpoint.AvailabilityProbesAutoConfiguration;
+import org.springframework.boot.health.autoconfigure.actuate.endpoint.HealthEndpointAutoConfiguration;
+import org.springframework.boot.health.autoconfigure.application.AvailabilityHealthContributorAutoConfiguration;
+import org.springframework.boot.health.autoconfigure.registry.HealthContributorRegistryAutoConfiguration;
+import org.springframework.boot.health.contributor.Status;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 
@@ -49,6 +50,7 @@ class GuideConfigurationTest {
         ApplicationAvailabilityAutoConfiguration.class,
         AvailabilityHealthContributorAutoConfiguration.class,
         AvailabilityProbesAutoConfiguration.class,
+        HealthContributorRegistryAutoConfiguration.class,
         HealthEndpointAutoConfiguration.class
     })
     static class Application {
@@ -124,7 +126,9 @@ class GuideConfigurationTest {
             HealthEndpoint endpoint = context.getBean(HealthEndpoint.class);
             await().atMost(Duration.ofSeconds(30))
                     .until(() -> endpoint.healthForPath("readiness").getStatus().equals(Status.UP));
-            assertThat(((CompositeHealth) endpoint.healthForPath("readiness")).getComponents())
+            assertThat(
+                            ((CompositeHealthDescriptor) endpoint.healthForPath("readiness"))
+                                    .getComponents())
                     .containsOnlyKeys("readinessState", "lockstep");
             assertThat(directory.resolve("data/identity")).exists();
         }

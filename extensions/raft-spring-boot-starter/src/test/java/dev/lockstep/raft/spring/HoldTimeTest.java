@@ -38,7 +38,7 @@ class HoldTimeTest {
         var job = new LockConfiguration(Instant.now(), "job", Duration.ofHours(1), Duration.ZERO);
         assertThat(shedLock.lock(job)).isPresent();
 
-        LockRegistry registry = context.getBean(LockRegistry.class);
+        LockRegistry<?> registry = context.getBean(LockRegistry.class);
         CompletableFuture<Boolean> stillLeads = new CompletableFuture<>();
         var candidate =
                 new DefaultCandidate("a", "role") {

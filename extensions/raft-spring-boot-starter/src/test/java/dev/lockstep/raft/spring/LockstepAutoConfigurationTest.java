@@ -42,8 +42,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
-import org.springframework.boot.actuate.health.HealthIndicator;
-import org.springframework.boot.actuate.health.Status;
+import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
@@ -276,7 +276,7 @@ class LockstepAutoConfigurationTest {
                                 remote -> {
                                     assertThat(remote).doesNotHaveBean(RaftHost.class);
                                     assertThat(increment(remote)).isEqualTo(1);
-                                    LockRegistry registry = remote.getBean(LockRegistry.class);
+                                    LockRegistry<?> registry = remote.getBean(LockRegistry.class);
                                     FencedLock lock = local.getBean(Coordination.class).lock("a");
                                     assertThat(registry.obtain("a").tryLock()).isTrue();
                                     assertThat(lock.tryLock()).isFalse();

@@ -11,12 +11,15 @@ import java.util.concurrent.TimeUnit;
  * response, so a lost or repeated write and a stale read show at once.
  */
 final class Load {
-    /** Leaves CPU time for the instance that is starting. */
-    private static final long PAUSE_MILLIS = 125;
+    private static final long TICK_MILLIS = 5;
+
+    /** A client's usual pause, which leaves CPU time for the instance that is starting. */
+    private static final int PAUSE_TICKS = 25;
 
     private final LoadBalancer balancer;
     private final ScheduledExecutorService threads = Executors.newScheduledThreadPool(5);
     private final List<Client> clients = new ArrayList<>();
+    private volatile boolean pauses = true;
     private volatile Throwable failure;
 
     Load(LoadBalancer balancer) {
@@ -27,7 +30,14 @@ final class Load {
     void addClient(String path, String action, long step) {
         Client client = new Client(path, action, step);
         clients.add(client);
-        threads.scheduleWithFixedDelay(client, 0, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+        threads.scheduleWithFixedDelay(client, 0, TICK_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    /** Lets every client make this many further writes without pausing. */
+    void write(int count) throws Exception {
+        pauses = false;
+        awaitWrites(count);
+        pauses = true;
     }
 
     /** Waits until every client has made this many further writes. */
@@ -70,6 +80,7 @@ final class Load {
         private final String path;
         private final String action;
         private final long step;
+        private long ticks;
         private volatile long writes;
         private volatile long slowestNanos;
 
@@ -81,7 +92,7 @@ final class Load {
 
         @Override
         public void run() {
-            if (failure != null) {
+            if (failure != null || (pauses && ticks++ % PAUSE_TICKS != 0)) {
                 return;
             }
             try {

@@ -49,7 +49,7 @@ public final class RollingDeploy {
         load.addClient("/stock/apple", "add", 1);
         load.addClient("/stock/pear", "add", 1);
         load.addClient("/stock/plum", "add", 1);
-        load.awaitWrites(WRITES_PER_STEP);
+        load.write(WRITES_PER_STEP);
 
         rollBackFaultyBuild(instances.get(0));
         upgrade(instances.get(0));
@@ -66,7 +66,7 @@ public final class RollingDeploy {
         }
         load.addClient("/stock/fig", "take", -1);
         load.addClient("/orders/fig", "add", 1);
-        load.awaitWrites(WRITES_PER_STEP);
+        load.write(WRITES_PER_STEP);
         load.stopAndVerify(instances);
         for (Instance instance : instances) {
             Await.until(instance + " is still ready", instance::isReady);
@@ -77,7 +77,7 @@ public final class RollingDeploy {
     private void rollBackFaultyBuild(Instance first) throws Exception {
         for (Instance instance : instances) {
             instance.call("POST", "/snapshot");
-            load.awaitWrites(WRITES_PER_STEP);
+            load.write(WRITES_PER_STEP);
         }
         balancer.drain(first);
         first.stop();
@@ -85,14 +85,14 @@ public final class RollingDeploy {
         Await.until(
                 first + " names the component",
                 () -> first.hasLogged("has added Delivery.atMillis"));
-        load.awaitWrites(WRITES_PER_STEP);
+        load.awaitWrites(WRITES_PER_STEP); // slowly, so that it would have time to become ready
         if (first.isReady()) {
             throw new AssertionError(first + " is ready with a faulty build");
         }
         first.stop();
         first.start("release-1");
         admitWhenReady(first);
-        load.awaitWrites(WRITES_PER_STEP);
+        load.write(WRITES_PER_STEP);
     }
 
     private void upgrade(Instance instance) throws Exception {
@@ -100,7 +100,7 @@ public final class RollingDeploy {
         instance.stop();
         instance.start("release-2");
         admitWhenReady(instance);
-        load.awaitWrites(WRITES_PER_STEP);
+        load.write(WRITES_PER_STEP);
     }
 
     private void admitWhenReady(Instance instance) throws Exception {
@@ -116,7 +116,7 @@ public final class RollingDeploy {
         makeLeader(upgraded);
         expectReceipt(upgraded, "Level[count=2, change=1]");
         expectReceipt(old, "Level[count=3]");
-        load.awaitWrites(WRITES_PER_STEP);
+        load.write(WRITES_PER_STEP);
     }
 
     private void makeLeader(Instance leader) throws Exception {

@@ -11,14 +11,23 @@
         <relativePath>../parent/pom.xml</relativePath>
     </parent>
 
-    <artifactId>runtime-image</artifactId>
-    <description>A jlink image with only the JDK modules that Lockstep documents.</description>
+    <artifactId>minimal</artifactId>
+    <description>
+        A jlink image with only the JDK modules that Lockstep documents, SLF4J 1.7, and the default direct memory limit
+        of the Java buildpacks.
+    </description>
 
     <properties>
         <consumer.java>${project.build.directory}/image/bin/java</consumer.java>
+        <consumer.options>-XX:MaxDirectMemorySize=10M</consumer.options>
     </properties>
 
     <dependencies>
+        <dependency>
+            <groupId>org.slf4j</groupId>
+            <artifactId>slf4j-simple</artifactId>
+            <version>@oldest-slf4j.version@</version>
+        </dependency>
         <dependency>
             <groupId>dev.lockstep</groupId>
             <artifactId>raft-storage</artifactId>
@@ -26,11 +35,6 @@
         <dependency>
             <groupId>dev.lockstep</groupId>
             <artifactId>raft-transport-netty</artifactId>
-        </dependency>
-        <dependency>
-            <groupId>org.slf4j</groupId>
-            <artifactId>slf4j-simple</artifactId>
-            <version>@slf4j.version@</version>
         </dependency>
     </dependencies>
 
