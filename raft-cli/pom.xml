@@ -19,6 +19,7 @@
         <build-helper-plugin.version>3.9.1</build-helper-plugin.version>
         <!-- The tests log through Logback. -->
         <maven.test.dependency.excludes>org.slf4j:slf4j-simple</maven.test.dependency.excludes>
+        <netty.version>${latest-netty.version}</netty.version>
         <shade-plugin.version>3.6.2</shade-plugin.version>
     </properties>
 
@@ -146,6 +147,7 @@
                         <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
                             <mainClass>dev.lockstep.raft.cli.Main</mainClass>
                             <manifestEntries>
+                                <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
                                 <Implementation-Version>${project.version}</Implementation-Version>
                             </manifestEntries>
                         </transformer>

@@ -40,6 +40,9 @@
                         <manifest>
                             <mainClass>dev.lockstep.raft.storage.tools.Main</mainClass>
                         </manifest>
+                        <manifestEntries>
+                            <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
+                        </manifestEntries>
                     </archive>
                 </configuration>
             </plugin>

@@ -187,7 +187,7 @@ build_service() {
 FROM base
 $(for directory in /opt/kv "${@:3}"; do echo "COPY --from=${kv_image:-lockstep-kv:local} $directory $directory"; done)
 COPY --chown=0:10001 . /opt/service
-ENTRYPOINT ["java", "-Dsun.net.inetaddr.ttl=1", "-cp", "/opt/service:/opt/service/*:/opt/kv/*:/opt/kv/lib/*", "$2"]
+ENTRYPOINT ["java", "--enable-native-access=ALL-UNNAMED", "-Dsun.net.inetaddr.ttl=1", "-cp", "/opt/service:/opt/service/*:/opt/kv/*:/opt/kv/lib/*", "$2"]
 END
     DOCKER_BUILDKIT=0 docker build -q -t "$1:local" -t "$1:next" "$context"
     docker save "$1:local" "$1:next" | ctr -n k8s.io images import -

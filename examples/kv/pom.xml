@@ -16,6 +16,7 @@
     <description>A replicated key-value server that speaks the Redis protocol.</description>
 
     <properties>
+        <netty.version>${latest-netty.version}</netty.version>
         <spring-data-redis.version>4.2.1</spring-data-redis.version>
     </properties>
 
@@ -173,6 +174,7 @@
                                 </manifest>
                                 <manifestEntries>
                                     <Class-Path>${project.build.finalName}.jar</Class-Path>
+                                    <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
                                 </manifestEntries>
                             </archive>
                         </configuration>

@@ -57,6 +57,7 @@ final class DemoCluster implements AutoCloseable {
                                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                                 "-Xmx128m",
                                 "-XX:TieredStopAtLevel=1",
+                                "--enable-native-access=ALL-UNNAMED",
                                 "-Djava.io.tmpdir="
                                         + directory, // RocksDB unpacks its library there
                                 "-Dlogback.configurationFile=bank-logback.xml",

@@ -61,6 +61,7 @@ public final class CoordinationApplication implements Application, Closeable {
                 "-XX:TieredStopAtLevel=1", // nodes restart often
                 "-XX:-UsePerfData",
                 "-XX:+ExitOnOutOfMemoryError",
+                "--enable-native-access=ALL-UNNAMED",
                 "-ea:dev.lockstep...",
                 "-Dlogback.configurationFile=dev/lockstep/raft/harness/coordination/logback.xml",
                 "-cp",

@@ -55,6 +55,7 @@ public final class RocksApplication implements Application {
                 "-XX:TieredStopAtLevel=1", // nodes restart often
                 "-XX:-UsePerfData",
                 "-XX:+ExitOnOutOfMemoryError",
+                "--enable-native-access=ALL-UNNAMED",
                 "-ea:dev.lockstep...",
                 "-Dlogback.configurationFile=dev/lockstep/raft/harness/coordination/logback.xml",
                 "-cp",

@@ -3,7 +3,6 @@ package dev.lockstep.examples.kv.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.lockstep.examples.kv.JavaCommand;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -27,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the demo in separate processes. */
+/** Runs the demo with the README's command. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 @Tag("slow")
 class DemoIT {
@@ -35,11 +34,12 @@ class DemoIT {
     @TempDir private Path directory;
 
     @Test
-    void checkPrintsOneLineAndExitsWithZero() throws Exception {
+    void checkPrintsOneLineAndNoJvmWarningAndExitsWithZero() throws Exception {
         Process demo = start("--check");
         String printed = new String(demo.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(demo.waitFor()).as(printed + log()).isZero();
         assertThat(printed.lines()).singleElement().asString().startsWith("OK: 5000 keys");
+        assertThat(log()).doesNotContain("WARNING: ", "VM warning: ");
     }
 
     @Test
@@ -141,10 +141,12 @@ class DemoIT {
     }
 
     private Process start(String... options) throws IOException {
-        List<String> command = new ArrayList<>(List.of(JavaCommand.of(Demo.class)));
+        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        List<String> command = new ArrayList<>(List.of(java, "-jar", "target/demo.jar"));
         command.addAll(List.of(options));
         ProcessBuilder demo = new ProcessBuilder(command);
-        demo.environment().put("JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1"); // for its servers
+        demo.environment()
+                .put("JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1"); // also for its servers
         return demo.redirectError(directory.resolve("log").toFile()).start();
     }
 
