@@ -697,11 +697,12 @@
                   Off: MissingSummary, since Javadoc that is only @return or @throws needs no sentence that
                   repeats the name; OperatorPrecedence, since && before || needs no brackets;
                   UnnamedVariable and IfChainToSwitch, since both forms are clear; MixedMutabilityReturnType,
-                  since a method that builds a list may return List.of() early.
+                  since a method that builds a list may return List.of() early; DefaultPackage, since a compact
+                  source file has no package.
                   Excluded: generated code, and the fixtures of ArchitectureTest, which are wrong on purpose.
                   One line each: javac takes the plug-in and all its options as a single argument.
                 -->
-                <errorprone.common>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/(target/generated-(test-)?sources|archfixtures)/.* -Xep:MissingSummary:OFF -Xep:OperatorPrecedence:OFF -Xep:UnnamedVariable:OFF -Xep:IfChainToSwitch:OFF -Xep:MixedMutabilityReturnType:OFF</errorprone.common>
+                <errorprone.common>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/(target/generated-(test-)?sources|archfixtures)/.* -Xep:MissingSummary:OFF -Xep:OperatorPrecedence:OFF -Xep:UnnamedVariable:OFF -Xep:IfChainToSwitch:OFF -Xep:MixedMutabilityReturnType:OFF -Xep:DefaultPackage:OFF</errorprone.common>
                 <!--
                   NullAway checks what is @NullMarked and trusts nothing else to be checked.
                 -->

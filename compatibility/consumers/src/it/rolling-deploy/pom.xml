@@ -24,6 +24,7 @@
     </modules>
 
     <properties>
+        <java.version>25</java.version>
         <maven.test.skip>true</maven.test.skip>
     </properties>
 
