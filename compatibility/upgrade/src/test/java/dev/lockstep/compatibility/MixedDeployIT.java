@@ -111,11 +111,10 @@ class MixedDeployIT {
     private void holdForBugs(String node) throws Exception {
         Group group = pairOf(node);
         group.deploy(node, original(Bug.NESTED_SET), HELD);
-        for (Bug bug : EnumSet.complementOf(EnumSet.of(Bug.NONE))) {
-            if (bug.ordinal() % PAIR.size() == PAIR.indexOf(node)) {
-                group.deploy(node, changed(Bug.NONE), ACCEPTED);
-                group.deploy(node, changed(bug), HELD);
-            }
+        List<Bug> bugs = List.copyOf(EnumSet.complementOf(EnumSet.of(Bug.NONE)));
+        for (int i = PAIR.indexOf(node); i < bugs.size(); i += PAIR.size()) {
+            group.deploy(node, changed(Bug.NONE), ACCEPTED);
+            group.deploy(node, changed(bugs.get(i)), HELD);
         }
         // The held replica stores this entry after it has recorded the difference.
         assertThat(group.ask(other(node), "propose", "0")).isEqualTo(USERS);
