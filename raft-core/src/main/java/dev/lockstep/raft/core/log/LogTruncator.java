@@ -66,8 +66,8 @@ public final class LogTruncator {
 
     /** Compacts the log up to an index that a durable snapshot covers. */
     public void compactTo(long index) {
-        assert index <= commits.dispatched()
-                : "compaction to " + index + " with dispatched index " + commits.dispatched();
+        assert index <= commits.committed()
+                : "compaction to " + index + " with commit index " + commits.committed();
         if (index > log.base().index()) {
             log.moveBase(log.positionAt(index));
             corrupt.forgetUpTo(index);
