@@ -8,8 +8,8 @@ declare -A own_files=(
   [chart]=".ci/chart deploy/helm deploy/kubernetes deploy/prometheus"
   [platforms]=".ci/platforms project-checks/src/test/java/dev/lockstep/checks/platforms
     raft-storage/src/main/java/dev/lockstep/raft/storage/io"
-  [release]=".ci/release scripts/release scripts/modules pom.xml extensions/bom docs/internals/releasing.md
-    docs/guides/getting-started.md docs/guides/backup.md"
+  [release]=".ci/release scripts/release scripts/modules pom.xml raft-*/pom.xml extensions/*/pom.xml
+    docs/internals/releasing.md docs/guides/getting-started.md docs/guides/backup.md"
 )
 
 fingerprint() {
