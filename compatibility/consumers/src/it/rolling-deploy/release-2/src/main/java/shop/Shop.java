@@ -94,7 +94,7 @@ final class Shop {
     }
 
     private static <C, R> R proposeOnce(TypedClient<C, ?, R> group, C command) {
-        try (var session = group.openSession().join()) {
+        try (var session = group.renewingSession()) {
             return session.propose(command).join();
         }
     }
