@@ -144,7 +144,10 @@ class RecoveryTest {
         Path old = machines.directory(SURVIVOR);
         machines.cluster = "recovered";
         Path recovered = machines.directory(SURVIVOR);
-        machines.lockstep("storage recover --yes --cluster recovered --into", recovered, old)
+        machines.lockstep(
+                        "storage recover --yes --index-floor 1000 --cluster recovered --into",
+                        recovered,
+                        old)
                 .exits(0);
         site.start(SURVIVOR);
         site.awaitReady(SURVIVOR);

@@ -74,7 +74,7 @@ class InterruptedCommandTest {
     @ParameterizedTest
     @CsvSource({
         RESTORE + ", new, true",
-        "recover @old --into @new --cluster new, new, false",
+        "recover @old --into @new --cluster new --index-floor 100, new, false",
         "restore-group @old --into @new --group sum --from @backup --replace, old, false",
         "cut @old --into @new --group sum --after LAST, old, false",
         RESCUE + ", old, true"

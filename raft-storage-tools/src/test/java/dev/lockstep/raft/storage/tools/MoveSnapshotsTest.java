@@ -51,7 +51,15 @@ class MoveSnapshotsTest {
                 .contains("were last in " + root.toRealPath().resolve("volume"));
         Path rescued = root.resolve("rescued");
         succeed("rescue", data, "--into", rescued, "--yes");
-        succeed("recover", rescued, "--into", recovered, "--cluster", "new", "--yes");
+        succeed(
+                "recover",
+                rescued,
+                "--index-floor=100",
+                "--into",
+                recovered,
+                "--cluster",
+                "new",
+                "--yes");
         assertThat(succeed("verify", recovered)).contains("checked 1 snapshots");
     }
 }

@@ -173,6 +173,7 @@ class OnlineBackupTest {
                 Tool.run(
                         "recover",
                         root.resolve(from),
+                        "--index-floor=100",
                         "--into",
                         root.resolve(into),
                         "--cluster",

@@ -169,6 +169,7 @@ class RecordedFaultTest {
                         List.of(
                                 "recover",
                                 rescued,
+                                "--index-floor=100",
                                 "--into",
                                 root.resolve("new/data"),
                                 "--cluster",

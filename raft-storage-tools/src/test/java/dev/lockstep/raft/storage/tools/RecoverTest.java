@@ -8,6 +8,8 @@ import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.storage.tools.Tool.Result;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -43,19 +45,24 @@ class RecoverTest {
 
     @Test
     void survivorRecoversAndAddsMembers() throws Exception {
-        survive(false);
+        survive(false, 100, "--index-floor=100");
     }
 
+    /**
+     * The only test with the default floor, whose million entries take long to write and replay.
+     */
     @Test
     void survivorRecoversFromItsSnapshot() throws Exception {
-        survive(true);
+        survive(true, 1_000_000);
     }
 
-    private void survive(boolean snapshot) throws Exception {
+    private void survive(boolean snapshot, long floor, String... options) throws Exception {
         LogPosition newest = loseTheMajority(snapshot);
-        Result recovered =
-                Tool.answering(
-                        "yes\n", "recover", at("n1"), "--into", at("new"), "--cluster", "new");
+        List<Object> command =
+                new ArrayList<>(
+                        List.of("recover", at("n1"), "--into", at("new"), "--cluster", "new"));
+        command.addAll(List.of(options));
+        Result recovered = Tool.answering("yes\n", command.toArray());
         assertThat(recovered.exit()).as(recovered.toString()).isEqualTo(0);
         assertThat(recovered.out())
                 .contains("LOST: every entry after index")
@@ -83,7 +90,7 @@ class RecoverTest {
             anew.start("n1", at("new"));
             assertThat(anew.sum("n1")).isEqualTo(55);
             LogPosition next = anew.add("n1", 1);
-            assertThat(next.index()).isGreaterThan(newest.index());
+            assertThat(next.index()).isGreaterThan(newest.index() + floor);
             assertThat(next.term())
                     .isGreaterThan(newest.term() + PositionFloor.FALLBACK_TERM_OFFSET);
             anew.start("n2", at("n2-empty"));
