@@ -22,6 +22,8 @@
         <oldest-slf4j.version>1.7.36</oldest-slf4j.version>
         <exec-plugin.version>3.8.1</exec-plugin.version>
         <invoker-plugin.version>3.11.0</invoker-plugin.version>
+        <!-- The project that runs only with -Plong, because it takes several minutes. -->
+        <consumer.long>rolling-deploy/pom.xml</consumer.long>
         <skipTests>false</skipTests>
         <invoker.skip>${skipTests}</invoker.skip>
         <maven.deploy.skip>true</maven.deploy.skip>
@@ -168,6 +170,7 @@
                     <mergeUserSettings>true</mergeUserSettings>
                     <pomExcludes>
                         <pomExclude>parent/pom.xml</pomExclude>
+                        <pomExclude>${consumer.long}</pomExclude>
                     </pomExcludes>
                     <goals>
                         <goal>process-classes</goal>
@@ -205,4 +208,13 @@
             </plugin>
         </plugins>
     </build>
+
+    <profiles>
+        <profile>
+            <id>long</id>
+            <properties>
+                <consumer.long>none</consumer.long>
+            </properties>
+        </profile>
+    </profiles>
 </project>

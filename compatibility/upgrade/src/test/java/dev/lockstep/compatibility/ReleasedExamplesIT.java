@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -86,6 +87,7 @@ class ReleasedExamplesIT {
      * concern the server, which holds no sample, so they run only in that build.
      */
     @ParameterizedTest
+    @Tag("long")
     @ValueSource(strings = {"bank", "guide"})
     void examplePassesItsSlowTestsOfChangedCode(String name) throws Exception {
         example(name).testChanged("slow & !long", Breaks.ROOT.resolve("examples/" + name));

@@ -40,7 +40,7 @@ class SqlCounterTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("long")
     void killedProcessKeepsEachAcknowledgedCommandOnce() throws IOException {
         Kills.assertSurvived(CounterWriter.class, root);
     }

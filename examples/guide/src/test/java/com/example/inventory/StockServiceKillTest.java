@@ -21,7 +21,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@link StockService} in three members that share an H2 database. */
-@Tag("slow")
+@Tag("long")
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Windows has no SIGSTOP")
 class StockServiceKillTest {
     private static final String DATABASE = "mem:StockServiceKillTest;LOCK_TIMEOUT=120000";

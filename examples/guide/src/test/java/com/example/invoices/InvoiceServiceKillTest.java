@@ -48,6 +48,7 @@ class InvoiceServiceKillTest {
     }
 
     @Test
+    @Tag("long")
     void everyInvoiceHasItsOwnNumberOnMariaDb() throws Exception {
         assertDistinctNumbers("mariadb");
     }

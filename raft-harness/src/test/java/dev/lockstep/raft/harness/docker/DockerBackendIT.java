@@ -73,13 +73,14 @@ class DockerBackendIT {
     }
 
     @Test
+    @Tag("long")
     void historiesAreValidUnderFaults() throws Exception {
         Harness.builder(SERVER, KvClient::new)
                 .backend(backend)
                 .nemeses(
                         Nemeses.parse(
                                 "partition-leader,partition-bridge+clock-jump,partition-one-way,kill-all,pause,half-open-links,wipe"))
-                .duration(Duration.ofMinutes(Boolean.getBoolean("lockstep.long") ? 2 : 1))
+                .duration(Duration.ofMinutes(2))
                 .rate(300)
                 .seed(1)
                 .build()

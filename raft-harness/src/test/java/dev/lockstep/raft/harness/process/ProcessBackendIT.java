@@ -74,7 +74,7 @@ class ProcessBackendIT {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("long")
     void diskFaultsCombineWithPausesAndKills() throws Exception {
         ScriptedCluster cluster = extension.cluster();
         Cluster backend = cluster.backend();
