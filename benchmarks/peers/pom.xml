@@ -68,6 +68,10 @@
             <artifactId>raft-coordination</artifactId>
         </dependency>
         <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-jackson</artifactId>
+        </dependency>
+        <dependency>
             <!-- For the launcher. Its libraries must stay off the measured class path. -->
             <groupId>dev.lockstep</groupId>
             <artifactId>benchmarks</artifactId>

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.benchmarks.replication;
 
+import dev.lockstep.raft.benchmarks.replication.adapter.Api;
 import dev.lockstep.raft.benchmarks.replication.adapter.Feature;
 import dev.lockstep.raft.benchmarks.replication.adapter.Product;
 import dev.lockstep.raft.benchmarks.replication.adapter.StoreMode;
@@ -24,6 +25,9 @@ record Cell(Suite suite, Load load, int groups, @Nullable StoreMode store) {
 
     /** Returns the reason why a system cannot run this cell, or null if it can. */
     @Nullable String obstacle(Product product, Launcher launcher) {
+        if (topology().api() != Api.BYTES && !product.isLockstep()) {
+            return "the adapter has only raw commands in a node's process";
+        }
         if (store != null && !product.hasRocksDbStore()) {
             return "the adapter has no RocksDB state machine";
         }

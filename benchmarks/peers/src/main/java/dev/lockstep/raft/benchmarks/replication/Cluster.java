@@ -72,6 +72,7 @@ final class Cluster implements AutoCloseable {
                             size,
                             groups,
                             topology.store(),
+                            topology.api(),
                             firstPort,
                             !delay.isZero(),
                             keyStore,

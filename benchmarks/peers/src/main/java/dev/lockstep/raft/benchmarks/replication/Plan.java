@@ -45,7 +45,8 @@ final class Plan {
             names = "--busy-cells",
             split = ",",
             defaultValue = "1000x128",
-            description = "IN_FLIGHTxBYTES for sessions, follower, spread and groups.")
+            description =
+                    "IN_FLIGHTxBYTES for sessions, follower, spread, remote, json and groups.")
     List<Load> busyCells = new ArrayList<>();
 
     @Option(
@@ -163,7 +164,8 @@ final class Plan {
         return switch (suite) {
             case WRITES, ROCKSDB -> cells.stream();
             case SESSIONS -> busyCells.stream().map(load -> load.via(Route.SESSION));
-            case FOLLOWER -> busyCells.stream().map(load -> load.via(Route.FOLLOWER));
+            case JSON -> busyCells.stream();
+            case FOLLOWER, REMOTE -> busyCells.stream().map(load -> load.via(Route.FOLLOWER));
             case SPREAD -> busyCells.stream().map(load -> load.via(Route.SPREAD));
             case GROUPS, TLS_GROUPS ->
                     busyCells.stream().map(load -> load.via(Route.GROUP_LEADERS));

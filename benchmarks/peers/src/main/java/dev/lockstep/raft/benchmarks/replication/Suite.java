@@ -1,5 +1,6 @@
 package dev.lockstep.raft.benchmarks.replication;
 
+import dev.lockstep.raft.benchmarks.replication.adapter.Api;
 import dev.lockstep.raft.benchmarks.replication.adapter.Feature;
 import dev.lockstep.raft.benchmarks.replication.adapter.StoreMode;
 import java.time.Duration;
@@ -13,6 +14,8 @@ enum Suite {
     SESSIONS,
     FOLLOWER,
     SPREAD,
+    REMOTE,
+    JSON,
     GROUPS,
     READS,
     OPEN_LOOP,
@@ -30,7 +33,12 @@ enum Suite {
                 this == TLS || this == TLS_GROUPS,
                 Duration.ofMillis(this == DELAY ? 10 : 0),
                 groups,
-                store);
+                store,
+                switch (this) {
+                    case REMOTE -> Api.REMOTE;
+                    case JSON -> Api.JSON;
+                    default -> Api.BYTES;
+                });
     }
 
     Feature requires() {

@@ -1,13 +1,18 @@
 package dev.lockstep.raft.benchmarks.replication.adapter;
 
+import dev.lockstep.raft.client.ClientServer;
+import dev.lockstep.raft.client.RaftClient;
 import dev.lockstep.raft.metrics.micrometer.MicrometerMetrics;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.node.RaftSession;
+import dev.lockstep.raft.node.TypedClient;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.storage.FileStorage;
@@ -24,10 +29,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lockstep with file storage, default options and the metrics of a monitored host. Uses only the
- * API of the first release.
+ * API of 0.11.
  */
 final class LockstepAdapter implements Adapter {
     private static final int SESSIONS = 4;
@@ -38,6 +44,12 @@ final class LockstepAdapter implements Adapter {
     private final List<RaftSession> sessions = new ArrayList<>();
     private final RaftGroup group;
     private int nextSession;
+
+    /** Null unless the interface is {@link Api#JSON}. */
+    private final @Nullable TypedClient<LockstepOrders.Order, String, Long> orders;
+
+    /** Takes the commands that arrive at a follower. */
+    private final GroupClient atFollower;
 
     LockstepAdapter(NodeConfig config) throws IOException {
         List<String> peers = config.mapNodes(i -> NodeConfig.name(i) + "=" + config.address(i));
@@ -59,10 +71,25 @@ final class LockstepAdapter implements Adapter {
             StateMachine machine =
                     store != null
                             ? new LockstepStore(config.directory(name), counter, store)
-                            : new CounterMachine(counter);
+                            : config.api() == Api.JSON
+                                    ? new LockstepOrders()
+                                    : new CounterMachine(counter);
             groups.add(host.open(name, machine));
         }
         group = groups.get(0);
+        orders = config.api() == Api.JSON ? group.typed(LockstepOrders.CODECS) : null;
+        atFollower = config.api() == Api.REMOTE ? serveAndConnect(host, config) : group;
+    }
+
+    private GroupClient serveAndConnect(RaftHost host, NodeConfig config) throws IOException {
+        List<String> servers =
+                config.mapNodes(i -> NodeConfig.LOOPBACK + ":" + (config.advertisedPort(i) + 1));
+        ClientServer.builder().listen(servers.get(config.index())).start(host);
+        return RaftClient.builder()
+                .cluster(NodeConfig.CLUSTER)
+                .seeds(servers.toArray(String[]::new))
+                .build()
+                .group(group.id().name());
     }
 
     /** Like the admin endpoint, uses histograms and keeps the number of series small. */
@@ -101,7 +128,14 @@ final class LockstepAdapter implements Adapter {
 
     @Override
     public CompletableFuture<?> write(byte[] command) {
-        return group.propose(Payload.wrap(command));
+        return orders == null
+                ? group.propose(Payload.wrap(command))
+                : orders.propose(LockstepOrders.orderLike(command));
+    }
+
+    @Override
+    public CompletableFuture<?> forward(byte[] command) {
+        return atFollower.propose(Payload.wrap(command));
     }
 
     @Override
@@ -130,7 +164,9 @@ final class LockstepAdapter implements Adapter {
 
     @Override
     public String digest() {
-        return Counter.digest(counters);
+        return orders == null
+                ? Counter.digest(counters)
+                : orders.read("", ReadLevel.LOCAL).join().toString();
     }
 
     private record CounterMachine(Counter counter) implements StateMachine {

@@ -22,6 +22,7 @@ public record NodeConfig(
         int nodes,
         int groups,
         @Nullable StoreMode store,
+        Api api,
         int firstPort,
         boolean proxied,
         @Nullable String keyStore,
