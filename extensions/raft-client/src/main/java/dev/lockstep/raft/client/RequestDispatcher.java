@@ -15,8 +15,6 @@ import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.runtime.group.SessionRelay;
 import dev.lockstep.raft.runtime.result.ResultAccount;
 import dev.lockstep.raft.spi.ReadLevel;
-import io.netty.util.collection.LongObjectHashMap;
-import io.netty.util.collection.LongObjectMap;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -49,7 +47,10 @@ final class RequestDispatcher {
     private final Map<String, ServedGroup> batchGroups = new HashMap<>();
     private final Map<String, Refusal> refusals = new HashMap<>();
     private final Subscriptions subscriptions;
-    private final LongObjectMap<CompletableFuture<?>> proposals = new LongObjectHashMap<>();
+
+    /** With linear probing, removing one of many consecutive IDs would visit all later ones. */
+    private final Map<Long, CompletableFuture<?>> proposals = new HashMap<>();
+
     private final Set<String> described = new HashSet<>();
     private final ExpectedHistories histories = new ExpectedHistories();
     private @Nullable String lastValidGroup;
