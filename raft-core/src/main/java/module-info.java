@@ -37,6 +37,9 @@ module dev.lockstep.raft.core {
             dev.lockstep.raft.metrics.micrometer;
     exports dev.lockstep.raft.quorum to
             dev.lockstep.raft.admin;
+    exports dev.lockstep.raft.run to
+            dev.lockstep.raft.storage,
+            dev.lockstep.raft.transport.netty;
     exports dev.lockstep.raft.runtime.apply to
             dev.lockstep.raft.storage.tools,
             dev.lockstep.raft.testkit;

@@ -44,7 +44,7 @@ final class ArchitectureRules {
 
     /** These packages may use no thread, clock, I/O, lock, logger or unseeded randomness. */
     private static final List<String> PURE =
-            List.of("core", "quorum", "applied", "model", "message");
+            List.of("core", "quorum", "applied", "model", "run", "message");
 
     private static final String COLLECTORS = "java.util.stream.Collectors";
 
@@ -57,15 +57,24 @@ final class ArchitectureRules {
     private static Map<String, List<String>> layers() {
         Map<String, List<String>> layers = new LinkedHashMap<>();
         layers.put("model", List.of());
-        layers.put("message", List.of("model"));
+        layers.put("run", List.of("model"));
+        layers.put("message", List.of("run", "model"));
         layers.put("quorum", List.of("model"));
-        layers.put("core", List.of("quorum", "message", "model"));
+        layers.put("core", List.of("quorum", "message", "run", "model"));
         layers.put("applied", List.of("model"));
         layers.put("concurrent", List.of());
         layers.put("spi", List.of("concurrent", "message", "model"));
         layers.put(
                 "runtime",
-                List.of("core", "applied", "spi", "concurrent", "quorum", "message", "model"));
+                List.of(
+                        "core",
+                        "applied",
+                        "spi",
+                        "concurrent",
+                        "quorum",
+                        "message",
+                        "run",
+                        "model"));
         layers.put(
                 "node",
                 List.of(

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.model;
 
 /**
- * An immutable log entry. One instance is shared by the log cache, the storage and the transport.
+ * An immutable log entry. Its payload may share an array with those of neighboring entries.
  *
  * @param term the term of the leader that created the entry, at least 1
  * @param index the entry's index, at least 1

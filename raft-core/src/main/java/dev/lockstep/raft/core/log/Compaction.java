@@ -1,5 +1,7 @@
 package dev.lockstep.raft.core.log;
 
+import dev.lockstep.raft.run.Run;
+
 /**
  * Measures the log for compaction (§5.1.3): the bytes dispatched since the last snapshot, and the
  * index up to which the log may be compacted while retaining a tail for slightly lagging followers.
@@ -37,6 +39,17 @@ public final class Compaction {
         this.markBytes = keptBytes / MARKS;
         this.lastIndex = start;
         marks.add(start, 0);
+    }
+
+    /** Counts a dispatched run, in parts that end where a mark is due. */
+    void dispatched(Run run) {
+        for (long next = run.firstIndex(); next <= run.lastIndex(); ) {
+            Run rest = run.between(next, run.lastIndex());
+            long untilMark = marks.lastBytes() + markBytes - bytes;
+            int count = Math.min(rest.size(), rest.countWithin(untilMark - 1) + 1);
+            next += count;
+            dispatched(next - 1, rest.weightBytes(count));
+        }
     }
 
     /** Counts dispatched entries that end at the index. */

@@ -10,8 +10,9 @@ import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.core.state.TermState;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
-import java.util.ArrayList;
-import java.util.List;
+import dev.lockstep.raft.run.Entries;
+import dev.lockstep.raft.run.Run;
+import java.util.Arrays;
 
 /**
  * Decides how much of the log the leader sends to witnesses.
@@ -94,17 +95,15 @@ public final class WitnessReplication {
     }
 
     /** Returns the entries in the form that the follower stores. */
-    public static List<Entry> entriesFor(Progress follower, List<Entry> entries) {
+    public static Entries entriesFor(Progress follower, Entries entries) {
         assert entries.stream().noneMatch(WitnessReplication::isPosition)
                 : "the leader has entries without payloads: " + entries;
         if (!follower.replica.isWitness()) {
             return entries;
         }
-        List<Entry> positions = new ArrayList<>(entries.size());
-        for (int i = 0; i < entries.size(); i++) {
-            positions.add(entries.get(i).forWitness());
-        }
-        return positions;
+        Run[] positions = new Run[entries.runCount()];
+        Arrays.setAll(positions, i -> entries.run(i).forWitness());
+        return Entries.join(positions);
     }
 
     public static boolean isPosition(Entry entry) {

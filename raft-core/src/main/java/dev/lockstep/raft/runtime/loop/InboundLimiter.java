@@ -11,6 +11,7 @@ import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.run.Entries;
 import dev.lockstep.raft.spi.Lane;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
@@ -64,10 +65,7 @@ public final class InboundLimiter {
     public static long bytesOf(Message message) {
         long bytes = OVERHEAD_BYTES;
         if (message instanceof AppendEntries append) {
-            List<Entry> entries = append.entries();
-            for (int i = 0; i < entries.size(); i++) {
-                bytes += entries.get(i).weightBytes();
-            }
+            bytes += Entries.of(append.entries()).weightBytes();
         } else if (message instanceof SnapshotChunk chunk) {
             bytes += chunk.bytes().size();
         } else if (message instanceof ForwardProposal forward) {

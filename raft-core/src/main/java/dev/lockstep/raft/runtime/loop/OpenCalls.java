@@ -29,7 +29,7 @@ public final class OpenCalls {
     private volatile @Nullable HostFailure failure;
     private volatile @Nullable Thread abortingThread;
 
-    /** A call whose future the application holds. */
+    /** A call whose future the application holds, or a batch of such calls. */
     public interface Call {
         boolean isFinished();
 
@@ -71,6 +71,11 @@ public final class OpenCalls {
     /** Adds a call, and aborts it if the others have been aborted already. */
     public void add(Call call) {
         stripes[System.identityHashCode(Thread.currentThread()) & (STRIPES - 1)].add(call);
+        abortIfFailed(call);
+    }
+
+    /** Aborts a call that has joined a listed one, if that may have been aborted already. */
+    public void abortIfFailed(Call call) {
         HostFailure failed = failure;
         if (failed != null) {
             call.abort(failed);

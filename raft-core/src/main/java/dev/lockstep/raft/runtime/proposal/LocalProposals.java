@@ -205,6 +205,12 @@ public final class LocalProposals {
         return !waiting.isEmpty();
     }
 
+    /** Returns the age of the oldest unfinished proposal, or 0. */
+    public long oldestAgeNanos(long nowNanos, long timeoutNanos) {
+        Proposal oldest = unfinished.oldest();
+        return oldest == null ? 0 : timeoutNanos - (oldest.deadlineNanos - nowNanos);
+    }
+
     boolean isWaiting(Proposal proposal) {
         return proposal.queue == waiting || proposal.queue == urgent;
     }

@@ -3,8 +3,11 @@ package dev.lockstep.raft.runtime.proposal;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.runtime.request.Completion;
 import dev.lockstep.raft.runtime.request.PendingBytes;
+import dev.lockstep.raft.runtime.request.ProposalCall;
 import dev.lockstep.raft.runtime.request.ResultReceiver;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +26,11 @@ final class ResultBatch implements Runnable {
     private long requestBytes;
 
     private record Result(
-            Completion completion, long index, Payload payload, @Nullable ResultReceiver charged) {}
+            Completion completion,
+            @Nullable ProposalCall<?> call,
+            long index,
+            Payload payload,
+            @Nullable ResultReceiver charged) {}
 
     /** Creates a batch for a loop that takes a task and the number of results in it. */
     ResultBatch(ObjIntConsumer<Runnable> completionLoop, PendingBytes pendingBytes) {
@@ -33,7 +40,7 @@ final class ResultBatch implements Runnable {
 
     /** Adds a result, and charges it to the receiver, if any, until it is delivered. */
     void add(Proposal proposal, long index, Payload payload, @Nullable ResultReceiver receiver) {
-        results.add(new Result(proposal.completion, index, payload, receiver));
+        results.add(new Result(proposal.completion, proposal.call, index, payload, receiver));
         if (receiver != null) {
             receiver.account().charge(payload.size());
         }
@@ -52,14 +59,20 @@ final class ResultBatch implements Runnable {
 
     @Override
     public void run() {
+        List<ProposalCall<?>> delivered = new ArrayList<>(results.size());
         try {
             for (Result result = results.poll(); result != null; result = results.poll()) {
                 if (result.charged != null) {
                     result.charged.account().release(result.payload.size());
                 }
+                if (result.call != null) {
+                    result.call.measureLater();
+                    delivered.add(result.call);
+                }
                 result.completion.done(result.index, result.payload);
             }
         } finally {
+            delivered.forEach(ProposalCall::measure);
             if (!results.isEmpty()) { // a completion has thrown, which must not lose the others
                 completionLoop.accept(this, 1);
             }

@@ -34,6 +34,11 @@ public interface Completion {
         return null;
     }
 
+    /** Returns the local client's call that gets the outcome, if there is one. */
+    default @Nullable ProposalCall<?> call() {
+        return null;
+    }
+
     /** Reports which host threads the proposal needs from now on. */
     default void routed(PendingCall.Route route) {}
 }

@@ -13,21 +13,32 @@ import org.jspecify.annotations.Nullable;
  * and the application's wrappers lie between the host and that codec.
  */
 public final class UntrustedInput {
-    private static final ThreadLocal<boolean[]> CURRENT =
-            ThreadLocal.withInitial(() -> new boolean[1]);
+    private static final ThreadLocal<UntrustedInput> CURRENT =
+            ThreadLocal.withInitial(UntrustedInput::new);
+
+    private boolean isMarked;
 
     private UntrustedInput() {}
 
     /** Returns whether this thread has the mark. */
     public static boolean isCurrent() {
-        return CURRENT.get()[0];
+        return CURRENT.get().isMarked;
     }
 
     /** Sets or lifts the mark, and returns its earlier value, which the caller must restore. */
     public static boolean mark(boolean isUntrusted) {
-        boolean[] current = CURRENT.get();
-        boolean outer = current[0];
-        current[0] = isUntrusted;
+        return CURRENT.get().set(isUntrusted);
+    }
+
+    /** Returns this thread's mark, for a loop that sets it often. */
+    public static UntrustedInput ofCurrentThread() {
+        return CURRENT.get();
+    }
+
+    /** Like {@link #mark}. Only the thread of this mark may call it. */
+    public boolean set(boolean isUntrusted) {
+        boolean outer = isMarked;
+        isMarked = isUntrusted;
         return outer;
     }
 
@@ -41,11 +52,12 @@ public final class UntrustedInput {
     }
 
     public static void validate(Runnable validation) {
-        boolean outer = mark(true);
+        UntrustedInput current = CURRENT.get();
+        boolean outer = current.set(true);
         try {
             validation.run();
         } finally {
-            mark(outer);
+            current.set(outer);
         }
     }
 }

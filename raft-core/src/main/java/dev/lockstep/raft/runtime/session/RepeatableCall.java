@@ -22,7 +22,7 @@ public final class RepeatableCall<T> extends ProposalCall<T> {
 
     public RepeatableCall(
             SessionGroup group, SessionId session, long sequence, ResultMapper<T> mapper) {
-        super(group.context(), mapper, group.context().meter());
+        super(group.context(), mapper);
         this.group = group;
         this.session = session;
         this.sequence = sequence;

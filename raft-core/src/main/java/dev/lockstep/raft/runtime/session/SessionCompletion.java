@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SessionExpired;
 import dev.lockstep.raft.runtime.request.Completion;
 import dev.lockstep.raft.runtime.request.PendingCall;
+import dev.lockstep.raft.runtime.request.ProposalCall;
 import dev.lockstep.raft.runtime.request.ResultReceiver;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +44,11 @@ public final class SessionCompletion implements Completion {
     @Override
     public @Nullable ResultReceiver receiver() {
         return next.receiver();
+    }
+
+    @Override
+    public @Nullable ProposalCall<?> call() {
+        return next.call();
     }
 
     @Override

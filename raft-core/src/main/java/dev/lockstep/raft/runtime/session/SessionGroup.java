@@ -5,7 +5,6 @@ import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.Stamped;
-import dev.lockstep.raft.runtime.request.Completion;
 import dev.lockstep.raft.runtime.request.ProposalCall;
 import dev.lockstep.raft.runtime.request.ResultMapper;
 import dev.lockstep.raft.runtime.turn.GroupContext;
@@ -19,7 +18,7 @@ public interface SessionGroup {
 
     /** Returns the call for a proposal that starts now. */
     default <T> ProposalCall<T> newCall(ResultMapper<T> mapper) {
-        return new ProposalCall<>(context(), mapper, context().meter());
+        return new ProposalCall<>(context(), mapper);
     }
 
     /**
@@ -29,13 +28,13 @@ public interface SessionGroup {
 
     /**
      * Starts a valid, encoded session command and returns null, or returns a refusal and leaves the
-     * completion.
+     * call.
      */
     @Nullable NotDone proposeOnce(
-            Payload encoded, Completion completion, long stream, long position, long after);
+            Payload encoded, ProposalCall<?> call, long stream, long position, long after);
 
     /** Proposes an entry that takes effect only once, however often it is appended. */
-    void proposeInSession(EntryKind kind, Payload payload, Completion completion);
+    void proposeInSession(EntryKind kind, Payload payload, ProposalCall<?> call);
 
     /** Reads a part of Lockstep's own replicated state, linearizably. */
     CompletableFuture<Stamped> inspect(Function<AppliedState, Payload> part);

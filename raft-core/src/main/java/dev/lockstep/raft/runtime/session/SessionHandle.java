@@ -179,7 +179,7 @@ public final class SessionHandle {
         private final long sequence;
 
         NumberedCall(long sequence, ResultMapper<T> mapper) {
-            super(group.context(), mapper, group.context().meter());
+            super(group.context(), mapper);
             this.sequence = sequence;
         }
 

@@ -216,7 +216,7 @@ class LogViewTest {
                     .as("term at %s, seed %s", index, seed)
                     .isEqualTo(naive.termAt(index));
             if (log.caches(index)) {
-                assertThat(log.cached(index)).as("seed %s", seed).isSameAs(naive.at(index));
+                assertThat(log.cached(index)).as("seed %s", seed).isEqualTo(naive.at(index));
             }
             LogPosition position = at(1 + random.nextInt(30), 1 + random.nextLong(size + 3));
             assertThat(log.lastAtOrBefore(position))

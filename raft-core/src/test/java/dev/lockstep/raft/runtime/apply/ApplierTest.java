@@ -18,6 +18,7 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.model.StateHash;
+import dev.lockstep.raft.run.Runs;
 import dev.lockstep.raft.runtime.ManualLoop;
 import dev.lockstep.raft.runtime.Unprintable;
 import dev.lockstep.raft.runtime.loop.Callbacks;
@@ -46,12 +47,14 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -214,6 +217,38 @@ class ApplierTest {
 
     private static PendingRead<Stamped> read(String question, PendingBytes pending) {
         return new PendingRead<>(HERE, null, Stamped::new, Payload.of(question), 0, 0, pending);
+    }
+
+    @Test
+    void keptPayloadDoesNotRetainItsRun() {
+        apply(applier, Runs.commands(2, 1, "a", "b", "c".repeat(100)), new Proposal[0]);
+        loop.runAll();
+
+        assertThat(commands).hasSize(3).allMatch(command -> Runs.isCompact(command.payload()));
+    }
+
+    @Test
+    void resultInARunIsDeliveredBeforeTheNextCommandRuns() {
+        List<Integer> commandsRun = new ArrayList<>();
+        Proposal[] waiting = new Proposal[200];
+        Arrays.setAll(waiting, i -> proposal(i, () -> commandsRun.add(commands.size())));
+        apply(applier, Runs.commands(2, 1, "x".repeat(200).split("", 200)), waiting);
+        loop.runAll();
+
+        assertThat(commandsRun).isEqualTo(IntStream.rangeClosed(1, 200).boxed().toList());
+    }
+
+    @Test
+    void exceptionWithinARunLeavesTheEarlierResults() {
+        apply(
+                applier,
+                Runs.commands(2, 1, "a", "bad", "c"),
+                new Proposal[] {proposal(1), proposal(2), proposal(3)});
+        loop.runAll();
+
+        assertThat(ends).startsWith("1 did a at 1").endsWith("2 unknown", "3 unknown");
+        assertThat(commands).hasSize(1);
+        assertThat(applied).isEmpty();
     }
 
     @Test

@@ -39,7 +39,7 @@ class ProposalInboxRaceIT {
             var admission =
                     new AdmissionControl(
                             context.group(), null, null, null, null, null, pending, null, null);
-            inbox = new ProposalInbox(context.turn(), lifecycle, admission);
+            inbox = new ProposalInbox(context, lifecycle, admission);
             inbox.add(proposal(1));
         }
 

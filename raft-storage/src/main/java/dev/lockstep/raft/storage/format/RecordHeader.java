@@ -31,6 +31,17 @@ public record RecordHeader(
     public static final int BYTES = 33;
     public static final int CHECKSUM_AT = 4;
     public static final int KIND_AT = 8;
+    public static final int INDEX_AT = 25;
+
+    @Override
+    public int count() {
+        return 1;
+    }
+
+    @Override
+    public void listTo(ByteBuffer directory) {
+        directory.putInt(length).putInt(checksum);
+    }
 
     /** A faster {@code equals}, since recovery compares every record of the log. */
     public boolean isSame(RecordHeader other) {

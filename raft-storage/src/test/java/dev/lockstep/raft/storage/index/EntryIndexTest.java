@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.run.Run;
 import dev.lockstep.raft.storage.format.RecordLocation;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -25,7 +26,7 @@ class EntryIndexTest {
 
     private boolean addUnsynced(long term) {
         long next = index.last().index() + 1;
-        return index.add(entry(term, next, 10), RecordLocation.of(9, BYTES * (int) next), BYTES, 0);
+        return index.add(Run.of(entry(term, next, 10)), RecordLocation.of(9, BYTES * (int) next));
     }
 
     @Test

@@ -87,6 +87,11 @@ final class DirectChannelTest {
                     .as("lies elsewhere")
                     .isZero();
             assertThat(channel.eligibleBytes(source(bytes, 0, 0), 0)).as("on the heap").isZero();
+            byte[] padded = new byte[DirectChannel.MIN_BYTES];
+            assertThat(channel.eligibleBytes(source(padded, 2, 0), 0)).isEqualTo(padded.length);
+            assertThat(channel.eligibleBytes(source(new byte[40_000], 2, 512), 512))
+                    .as("too small for three writes")
+                    .isZero();
             byte[] small = new byte[DirectChannel.MIN_BYTES - 1];
             assertThat(channel.eligibleBytes(source(small, 2, 0), 0)).as("too small").isZero();
         }

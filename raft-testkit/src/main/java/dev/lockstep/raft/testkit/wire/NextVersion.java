@@ -45,7 +45,7 @@ final class NextVersion {
                             case 20 -> FOUNDING_STATE;
                             default -> LEAF;
                         };
-                case APPEND_ENTRIES -> field == 5 ? LEAF : null;
+                case APPEND_ENTRIES -> field == 5 || field == 6 ? LEAF : null;
                 case FOUNDING_STATE -> field == 2 ? LEAF : null;
                 case LEAF -> null;
             };

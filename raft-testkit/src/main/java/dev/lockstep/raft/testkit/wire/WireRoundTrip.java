@@ -1,5 +1,6 @@
 package dev.lockstep.raft.testkit.wire;
 
+import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.testkit.engine.SimulationError;
@@ -12,7 +13,11 @@ import java.io.IOException;
  * {@link NextVersion} host adds unknown fields when sending and checks for them when receiving.
  */
 public final class WireRoundTrip implements MessageCodec {
-    private final WireFrames frames = new WireFrames();
+    private final WireFrames current = new WireFrames(MemberCapabilities.CURRENT_LEVEL);
+
+    /** Between different versions, hosts write what the older one reads. */
+    private final WireFrames oldest = new WireFrames();
+
     private final Versions versions;
 
     /** Tracks the wire version of each host. */
@@ -36,6 +41,7 @@ public final class WireRoundTrip implements MessageCodec {
         if (fromNext != toNext) {
             versions.crossed(toNext);
         }
+        WireFrames frames = fromNext == toNext ? current : oldest;
         Envelope read;
         try {
             byte[] frame = frames.encode(envelope);

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.transport.netty;
 
+import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.transport.netty.codec.Frame;
@@ -18,9 +19,20 @@ public final class WireFrames {
     private final FrameEncoder encoder;
     private final FrameDecoder decoder;
 
-    /** Creates a codec. */
+    /** Creates a codec whose frames every supported release reads. */
     public WireFrames() {
-        MessageFormats formats = new MessageFormats();
+        this(0);
+    }
+
+    /**
+     * Creates a codec that writes the cheapest formats of a feature level. It reads those of every
+     * level.
+     *
+     * @param featureLevel at most the receiver's {@link MemberCapabilities#CURRENT_LEVEL}
+     * @since 0.12
+     */
+    public WireFrames(int featureLevel) {
+        MessageFormats formats = new MessageFormats(featureLevel);
         encoder = new FrameEncoder(formats);
         decoder = new FrameDecoder(formats);
     }

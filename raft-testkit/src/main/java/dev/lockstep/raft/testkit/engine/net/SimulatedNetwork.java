@@ -2,6 +2,7 @@ package dev.lockstep.raft.testkit.engine.net;
 
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.Lane;
@@ -303,7 +304,7 @@ public final class SimulatedNetwork {
             return;
         }
         if (frames == null) {
-            frames = new WireFrames();
+            frames = new WireFrames(MemberCapabilities.CURRENT_LEVEL);
         }
         long bytes = frames.size(envelope);
         throttled.send(

@@ -2,6 +2,7 @@ package dev.lockstep.raft.transport.netty.connection;
 
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.LogText;
+import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.FileDescriptors;
@@ -213,7 +214,8 @@ final class InboundConnection extends PeerConnection {
                         host.self,
                         hello.challenge(),
                         links.addresses(node),
-                        RaftHost.libraryVersion());
+                        RaftHost.libraryVersion(),
+                        MemberCapabilities.CURRENT_LEVEL);
         write(ctx, checksummed(ctx, HandshakeFrames.encode(ack)));
         startBlocks(ctx);
         ctx.flush();

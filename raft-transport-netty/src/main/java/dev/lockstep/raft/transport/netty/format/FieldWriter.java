@@ -24,6 +24,8 @@ public final class FieldWriter {
 
     private static final VarHandle FIXED64 =
             MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+    private static final VarHandle INT =
+            MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
 
     private final byte[] staged = new byte[STAGED_BYTES + MAX_FIELD_BYTES];
     private final ByteBuffer stagedView = ByteBuffer.wrap(staged);
@@ -111,6 +113,15 @@ public final class FieldWriter {
         if (target != null) {
             fields.writeTo(target);
         }
+    }
+
+    /** Adds four big-endian bytes to the content of a field. */
+    void rawInt(int value) {
+        if (position > STAGED_BYTES) {
+            flush();
+        }
+        INT.set(staged, position, value);
+        position += Integer.BYTES;
     }
 
     /** Counts a nested message and returns true if its fields need not be added to measure it. */

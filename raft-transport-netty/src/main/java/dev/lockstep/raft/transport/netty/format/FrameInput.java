@@ -58,10 +58,6 @@ public final class FrameInput {
         return position == limit;
     }
 
-    int position() {
-        return position;
-    }
-
     public void resume(int newPosition, int newLimit) {
         position = newPosition;
         limit = newLimit;
@@ -71,7 +67,7 @@ public final class FrameInput {
         return limit;
     }
 
-    int remaining() {
+    private int remaining() {
         return limit - position;
     }
 
@@ -185,11 +181,6 @@ public final class FrameInput {
     /** Returns a view of the bytes up to the limit, which is valid until the next frame. */
     public ByteBuffer view() {
         return ByteBuffer.wrap(bytes, position, remaining());
-    }
-
-    /** Returns an input for the bytes up to the limit, whose payloads share one array. */
-    FrameInput sharingPayloads() {
-        return reused ? of(Arrays.copyOfRange(bytes, position, limit)) : this;
     }
 
     private int readLength() throws IOException {

@@ -16,6 +16,7 @@ import dev.lockstep.raft.message.ReadIndexReply;
 import dev.lockstep.raft.message.RequestReadIndex;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.transport.netty.wire.Wire;
 
@@ -31,11 +32,11 @@ final class HandWrittenFormats {
 
     private HandWrittenFormats() {}
 
-    static void addTo(MessageFormats formats) {
+    static void addTo(MessageFormats formats, int featureLevel) {
         formats.add(
                 Wire.Envelope.APPEND_ENTRIES_FIELD_NUMBER,
                 AppendEntries.class,
-                new AppendEntriesFormat());
+                new AppendEntriesFormat(featureLevel >= MemberCapabilities.RUNS));
         addControl(formats);
         addPayloads(formats);
     }

@@ -24,8 +24,14 @@ public final class MessageFormats {
     /** A format and its field number in an envelope. */
     public record Numbered<M extends Message>(int field, Class<M> type, MessageFormat<M> format) {}
 
+    /** Creates formats that write only what every supported release reads. */
     public MessageFormats() {
-        HandWrittenFormats.addTo(this);
+        this(0);
+    }
+
+    /** Creates formats that write for a receiver with the given feature level. */
+    public MessageFormats(int featureLevel) {
+        HandWrittenFormats.addTo(this, featureLevel);
         ElectionFormats.addTo(this);
         CatchUpFormats.addTo(this);
         MembershipFormats.addTo(this);
