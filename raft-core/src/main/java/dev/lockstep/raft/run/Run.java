@@ -4,69 +4,65 @@ import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Payload;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One or more consecutive entries of the same term, kind and timestamp, whose payloads follow each
- * other in one array. Immutable.
+ * One or more consecutive entries of the same term, kind and timestamp. Immutable.
  *
- * <p>Entries and parts of a run share that array. Code that keeps a part for long must {@linkplain
- * #compact compact} it.
+ * <p>Each payload has its own bytes, so a state machine can keep one without a copy. The parts of a
+ * run share its array of payloads. Code that keeps a part for long must {@linkplain #compact
+ * compact} it.
  */
 public final class Run extends Entries {
     private final long term;
     private final long firstIndex;
     private final EntryKind kind;
     private final long timestampMillis;
-    private final Payload bytes;
+    private final Payload first;
 
-    /**
-     * From position {@link #from} on, the offset in {@link #bytes} of each payload, and then the
-     * end of the last. Null if there is one payload, which has all the bytes.
-     */
-    private final int @Nullable [] offsets;
+    /** Has this run's payloads from position {@link #from} on. Null in a run of one. */
+    private final @Nullable Shared shared;
 
     private final int from;
     private final int size;
 
-    private Run(
-            long term,
-            long firstIndex,
-            EntryKind kind,
-            long timestampMillis,
-            Payload bytes,
-            int @Nullable [] offsets,
-            int from,
-            int size) {
-        this.term = term;
-        this.firstIndex = firstIndex;
-        this.kind = kind;
-        this.timestampMillis = timestampMillis;
-        this.bytes = bytes;
-        this.offsets = offsets;
+    /** Payloads, with the total size of those before each position. */
+    private static final class Shared {
+        final Payload[] payloads;
+        final int[] offsets;
+
+        Shared(Payload[] payloads) {
+            this.payloads = payloads;
+            this.offsets = new int[payloads.length + 1];
+            for (int i = 0; i < payloads.length; i++) {
+                offsets[i + 1] = offsets[i] + payloads[i].size();
+            }
+        }
+    }
+
+    private Run(Entry first, @Nullable Shared shared, int from, int size) {
+        this.term = first.term();
+        this.firstIndex = first.index();
+        this.kind = first.kind();
+        this.timestampMillis = first.timestampMillis();
+        this.first = first.payload();
+        this.shared = size == 1 ? null : shared;
         this.from = from;
         this.size = size;
     }
 
     /** Returns a run of one, which shares the entry's payload. */
     public static Run of(Entry entry) {
-        return new Run(
-                entry.term(),
-                entry.index(),
-                entry.kind(),
-                entry.timestampMillis(),
-                entry.payload(),
-                null,
-                0,
-                1);
+        return new Run(entry, null, 0, 1);
     }
 
     /**
-     * Splits the payload of an entry, which gives the first index, into those of a run.
+     * Copies the payload of an entry, which gives the first index, into those of a run.
      *
-     * @param offsets 0, and then the end of each payload. It must not be modified afterwards
+     * @param offsets 0, and then the end of each payload
      * @throws IllegalArgumentException if the offsets do not ascend from 0 to the payload's size,
      *     or an index overflows
      */
@@ -84,29 +80,23 @@ public final class Run extends Entries {
             throw new IllegalArgumentException(
                     "the run at " + joined.position() + " has invalid offsets or too many entries");
         }
-        return new Run(
-                joined.term(),
-                joined.index(),
-                joined.kind(),
-                joined.timestampMillis(),
-                joined.payload(),
-                offsets,
-                0,
-                size);
+        ByteBuffer all = joined.payload().asByteBuffer();
+        Payload[] payloads = new Payload[size];
+        for (int i = 0; i < size; i++) {
+            byte[] own = new byte[offsets[i + 1] - offsets[i]];
+            all.get(offsets[i], own);
+            payloads[i] = Payload.wrap(own);
+        }
+        return of(joined).with(joined.kind(), payloads);
     }
 
-    /** Returns this run with further entries, and copies all payloads into a new array. */
-    public Run followedBy(List<Payload> payloads) {
-        int[] joined = ownOffsets(size + payloads.size());
-        for (int i = 0; i < payloads.size(); i++) {
-            joined[size + i + 1] = joined[size + i] + payloads.get(i).size();
+    /** Returns this run with further entries. */
+    public Run followedBy(List<Payload> further) {
+        Payload[] payloads = payloads(size + further.size());
+        for (int i = 0; i < further.size(); i++) {
+            payloads[size + i] = further.get(i).compact();
         }
-        ByteBuffer all = ByteBuffer.allocate(joined[joined.length - 1]);
-        payloads().writeTo(all);
-        for (int i = 0; i < payloads.size(); i++) {
-            payloads.get(i).writeTo(all);
-        }
-        return with(kind, Payload.wrap(all.array()), joined);
+        return with(kind, payloads);
     }
 
     public long term() {
@@ -137,47 +127,19 @@ public final class Run extends Entries {
 
     @Override
     public Entry get(int position) {
-        return entry(position, payload(position));
+        return new Entry(term, firstIndex + position, kind, timestampMillis, payload(position));
     }
 
-    /** Like {@link #get}, with a payload that does not keep the rest of the run reachable. */
-    public Entry getCompact(int position) {
-        if (size == 1) {
-            return entry(position, payload(position).compact());
-        }
-        int start = offset(Objects.checkIndex(position, size));
-        byte[] own = new byte[offset(position + 1) - start];
-        bytes.writeTo(ByteBuffer.wrap(own), 0, start, own.length);
-        return entry(position, Payload.wrap(own));
-    }
-
-    private Entry entry(int position, Payload payload) {
-        return new Entry(term, firstIndex + position, kind, timestampMillis, payload);
-    }
-
-    private Payload payload(int position) {
-        return bytes.slice(offset(Objects.checkIndex(position, size)), offset(position + 1));
-    }
-
-    /**
-     * Returns the first entry with all payloads as its own. This is the reverse of {@link #split}.
-     */
-    public Entry joined() {
-        return entry(0, payloads());
-    }
-
-    /** Returns all payloads as one. */
-    public Payload payloads() {
-        return bytes.slice(offset(0), offset(size));
+    public Payload payload(int position) {
+        Objects.checkIndex(position, size);
+        return shared == null ? first : shared.payloads[from + position];
     }
 
     /** Returns the size of the first {@code count} payloads. */
     public int payloadBytes(int count) {
-        return offset(count) - offset(0);
-    }
-
-    private int offset(int position) {
-        return offsets == null ? position * bytes.size() : offsets[from + position];
+        return shared == null
+                ? count * first.size()
+                : shared.offsets[from + count] - shared.offsets[from];
     }
 
     @Override
@@ -205,63 +167,45 @@ public final class Run extends Entries {
     }
 
     /** Returns the entries between two indexes, both included. At least one must be in this run. */
-    public Run between(long first, long last) {
-        int start = (int) Math.max(0, first - firstIndex);
-        int count = (int) (Math.min(last, lastIndex()) - firstIndex + 1) - start;
-        assert count > 0 : first + ".." + last + " is outside " + firstIndex + ".." + lastIndex();
-        return count == size
-                ? this
-                : new Run(
-                        term,
-                        firstIndex + start,
-                        kind,
-                        timestampMillis,
-                        bytes,
-                        offsets,
-                        from + start,
-                        count);
+    public Run between(long low, long high) {
+        int start = (int) Math.max(0, low - firstIndex);
+        int count = (int) (Math.min(high, lastIndex()) - firstIndex + 1) - start;
+        assert count > 0 : low + ".." + high + " is outside " + firstIndex + ".." + lastIndex();
+        return count == size ? this : new Run(get(start), shared, from + start, count);
     }
 
     /** Returns an equal run that keeps little more than its own entries reachable. */
     @SuppressWarnings("ReferenceEquality") // the very same object is meant
     public Run compact() {
-        Payload own = payloads();
-        Payload compact = own.compact();
-        // An empty slice refers to no array, but this run still does.
-        boolean isCompact =
-                compact == own
-                        && (own.size() > 0 || bytes.size() == 0)
-                        && (offsets == null || offsets.length <= 2 * size);
-        return isCompact ? this : with(kind, compact, ownOffsets(size));
+        if (shared != null) {
+            return shared.payloads.length == size ? this : with(kind, payloads(size));
+        }
+        Payload own = first.compact(); // it may be part of a frame or of a batch from the disk
+        return own == first ? this : with(kind, own);
     }
 
     /** Returns the run of each entry's {@link Entry#forWitness}. */
     public Run forWitness() {
-        return kind == EntryKind.CONFIGURATION || kind == EntryKind.POSITION
-                ? this
-                : with(EntryKind.POSITION, Payload.EMPTY, new int[size + 1]);
+        if (kind == EntryKind.CONFIGURATION || kind == EntryKind.POSITION) {
+            return this;
+        }
+        Payload[] empty = new Payload[size];
+        Arrays.fill(empty, Payload.EMPTY);
+        return with(EntryKind.POSITION, empty);
     }
 
-    /** Returns the offsets in {@link #payloads}, in an array for the given number of entries. */
-    private int[] ownOffsets(int count) {
-        int[] own = new int[count + 1];
-        for (int i = 1; i <= size; i++) {
-            own[i] = payloadBytes(i);
+    /** Returns the payloads in a new array of the given length. */
+    private Payload[] payloads(int length) {
+        Payload[] own = new Payload[length];
+        for (int i = 0; i < size; i++) {
+            own[i] = payload(i);
         }
         return own;
     }
 
-    private Run with(EntryKind newKind, Payload payloads, int[] newOffsets) {
-        int count = newOffsets.length - 1;
-        return new Run(
-                term,
-                firstIndex,
-                newKind,
-                timestampMillis,
-                payloads,
-                count == 1 ? null : newOffsets,
-                0,
-                count);
+    private Run with(EntryKind newKind, Payload... payloads) {
+        Entry start = new Entry(term, firstIndex, newKind, timestampMillis, payloads[0]);
+        return new Run(start, new Shared(payloads), 0, payloads.length);
     }
 
     @Override

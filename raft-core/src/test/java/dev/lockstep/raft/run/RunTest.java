@@ -1,5 +1,6 @@
 package dev.lockstep.raft.run;
 
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -34,9 +35,8 @@ class RunTest {
                 Run part = run.between(7 + from, 6 + to);
                 assertThat(part).isEqualTo(plain.subList(from, to));
                 assertThat(part.compact()).isEqualTo(plain.subList(from, to));
-                assertThat(Runs.isCompact(part.compact().payloads())).isTrue();
-                assertThat(part.getCompact(0)).isEqualTo(plain.get(from));
-                assertThat(Runs.isCompact(part.getCompact(0).payload())).isTrue();
+                assertThat(Runs.isCompact(part.compact())).isTrue();
+                assertThat(Runs.isCompact(part)).isEqualTo(to - from == 1 || to - from == 4);
             }
         }
     }
@@ -70,9 +70,13 @@ class RunTest {
 
     @Test
     void splitRefusesOffsetsThatDoNotCoverThePayloadInOrder() {
-        assertThat(Run.split(run.joined(), new int[] {0, 3, 3, 8, 9})).isEqualTo(plain);
+        Entry joined =
+                entry(7, plain.stream().map(each -> each.payload().asString()).collect(joining()));
+        assertThat(Run.split(joined, new int[] {0, 3, 3, 8, 9}))
+                .isEqualTo(plain)
+                .allMatch(each -> Runs.isCompact(each.payload()));
         for (int[] bad : new int[][] {{0}, {1, 9}, {0, 8}, {0, 5, 3, 9}, {0, -1, 9}, {0, 10, 9}}) {
-            assertThatThrownBy(() -> Run.split(run.joined(), bad))
+            assertThatThrownBy(() -> Run.split(joined, bad))
                     .isInstanceOf(IllegalArgumentException.class);
         }
         assertThatThrownBy(() -> Run.split(entry(Long.MAX_VALUE, "ab"), new int[] {0, 1, 2}))

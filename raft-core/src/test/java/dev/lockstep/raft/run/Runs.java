@@ -20,6 +20,12 @@ public final class Runs {
         return of(term, firstIndex, EntryKind.COMMAND, payloads);
     }
 
+    /** Returns whether a run keeps no other entries reachable. */
+    @SuppressWarnings("ReferenceEquality") // the very same object is meant
+    public static boolean isCompact(Run run) {
+        return run.compact() == run;
+    }
+
     /** Returns whether a payload keeps little more than its own bytes reachable. */
     @SuppressWarnings("ReferenceEquality") // the very same object is meant
     public static boolean isCompact(Payload payload) {

@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
  * first read.
  */
 final class EntryCache {
-    /**
-     * Bounds the bytes that are copied when a run is cut, and keeps its array an ordinary object.
-     */
+    /** Bounds the work when a run is cut, and the buffer in which the log encodes it. */
     private static final int MAX_RUN_BYTES = 128 << 10;
 
-    /** Copying a larger entry into a run and out again costs more than handling it alone. */
+    /**
+     * A larger entry gains nothing in a run, and the log writes it without a copy if it is alone.
+     */
     private static final int MAX_PACKED_BYTES = 4 << 10;
 
     private static final int MIN_RING_SIZE = 4;
@@ -154,7 +154,7 @@ final class EntryCache {
 
     Entry get(long index) {
         int slot = slot(runOf(index));
-        return ring[slot].getCompact((int) (index - ring[slot].firstIndex()));
+        return ring[slot].get((int) (index - ring[slot].firstIndex()));
     }
 
     /** Returns the entries of a range, both ends included. */

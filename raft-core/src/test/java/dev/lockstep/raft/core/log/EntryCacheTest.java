@@ -110,7 +110,7 @@ class EntryCacheTest {
         assertThat(cache.get(end)).isEqualTo(range.getLast());
         Entries all = cache.get(cache.firstIndex(), last);
         for (int i = 0; i < all.runCount(); i++) {
-            assertThat(Runs.isCompact(all.run(i).payloads())).isTrue();
+            assertThat(Runs.isCompact(all.run(i))).isTrue();
         }
     }
 

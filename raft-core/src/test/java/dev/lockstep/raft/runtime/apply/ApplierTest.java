@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.apply;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -18,6 +19,8 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.model.StateHash;
+import dev.lockstep.raft.run.Entries;
+import dev.lockstep.raft.run.Run;
 import dev.lockstep.raft.run.Runs;
 import dev.lockstep.raft.runtime.ManualLoop;
 import dev.lockstep.raft.runtime.Unprintable;
@@ -221,7 +224,9 @@ class ApplierTest {
 
     @Test
     void keptPayloadDoesNotRetainItsRun() {
-        apply(applier, Runs.commands(2, 1, "a", "b", "c".repeat(100)), new Proposal[0]);
+        Payload inFrame = Payload.wrap("c".repeat(100).getBytes(UTF_8), 0, 1);
+        Run last = Run.of(new Entry(2, 3, EntryKind.COMMAND, 100, inFrame));
+        apply(applier, Entries.join(Runs.commands(2, 1, "a", "b"), last), new Proposal[0]);
         loop.runAll();
 
         assertThat(commands).hasSize(3).allMatch(command -> Runs.isCompact(command.payload()));

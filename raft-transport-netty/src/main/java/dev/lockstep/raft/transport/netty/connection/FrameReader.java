@@ -7,6 +7,7 @@ import dev.lockstep.raft.transport.netty.format.FrameInput;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import java.lang.ref.WeakReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * frame is copied into one array, however the stream is fragmented.
  */
 abstract class FrameReader extends ChannelInboundHandlerAdapter {
+    /** A larger frame mostly has one large payload, which can share the frame's array. */
+    private static final int MAX_REUSED_BYTES = 256 << 10;
+
     private final byte[] prefix;
     private int prefixSeen;
     private int header;
@@ -26,6 +30,9 @@ abstract class FrameReader extends ChannelInboundHandlerAdapter {
 
     /** Receives all small frames; null until {@link #reuseArray}. */
     private @Nullable FrameInput reused;
+
+    /** Receives frames of medium size. It is weak, so that an idle connection does not hold it. */
+    private WeakReference<@Nullable FrameInput> spare = new WeakReference<>(null);
 
     /** Holds the size of a frame that has arrived in part; null until {@link #chargeTo}. */
     private MemoryBudget.@Nullable Account memory;
@@ -57,7 +64,10 @@ abstract class FrameReader extends ChannelInboundHandlerAdapter {
         memory = budget.account(MemoryUse.INCOMING);
     }
 
-    /** Stops allocating an array for each small frame. Call it only for an accepted peer. */
+    /**
+     * Stops allocating an array for each frame that is not large. Call it only for an accepted
+     * peer.
+     */
     final void reuseArray() {
         reused = FrameInput.reusable(FrameEncoder.MAX_SHARED_FRAME_BYTES);
     }
@@ -127,12 +137,20 @@ abstract class FrameReader extends ChannelInboundHandlerAdapter {
         } else {
             bodyBytes = (int) length;
             bodySeen = 0;
-            boolean isSmall = bodyBytes <= FrameEncoder.MAX_SHARED_FRAME_BYTES;
-            readBody(
-                    ctx,
-                    in,
-                    reused != null && isSmall ? reused : FrameInput.of(new byte[bodyBytes]));
+            readBody(ctx, in, inputFor(bodyBytes));
         }
+    }
+
+    private FrameInput inputFor(int bytes) {
+        if (reused == null || bytes > MAX_REUSED_BYTES) {
+            return FrameInput.of(new byte[bytes]);
+        }
+        FrameInput input = bytes <= reused.array().length ? reused : spare.get();
+        if (input == null || input.array().length < bytes) {
+            input = FrameInput.reusable(bytes);
+            spare = new WeakReference<>(input);
+        }
+        return input;
     }
 
     private void readBody(ChannelHandlerContext ctx, ByteBuf in, FrameInput frame) {

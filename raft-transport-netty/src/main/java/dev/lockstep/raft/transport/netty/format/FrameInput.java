@@ -9,7 +9,6 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.util.Arrays;
 
 /**
  * A read position in one frame. Unlike a {@link CodedInputStream}, it can be reused for the next
@@ -106,12 +105,19 @@ public final class FrameInput {
     }
 
     public Payload readPayload() throws IOException {
+        return keep(viewPayload());
+    }
+
+    /** Reads a payload that is valid until the next frame. */
+    Payload viewPayload() throws IOException {
         int size = readLength();
-        int start = position;
         position += size;
-        return reused
-                ? Payload.wrap(Arrays.copyOfRange(bytes, start, position))
-                : Payload.wrap(bytes, start, size);
+        return Payload.wrap(bytes, position - size, size);
+    }
+
+    /** Returns a payload that is equal to a view, and stays valid. */
+    Payload keep(Payload view) {
+        return reused ? Payload.wrap(view.toByteArray()) : view;
     }
 
     /** Enters a nested message. Returns the outer limit, for {@link #leave}. */
