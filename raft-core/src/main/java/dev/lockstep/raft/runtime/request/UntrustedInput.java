@@ -13,32 +13,21 @@ import org.jspecify.annotations.Nullable;
  * and the application's wrappers lie between the host and that codec.
  */
 public final class UntrustedInput {
-    private static final ThreadLocal<UntrustedInput> CURRENT =
-            ThreadLocal.withInitial(UntrustedInput::new);
-
-    private boolean isMarked;
+    private static final ThreadLocal<boolean[]> CURRENT =
+            ThreadLocal.withInitial(() -> new boolean[1]);
 
     private UntrustedInput() {}
 
     /** Returns whether this thread has the mark. */
     public static boolean isCurrent() {
-        return CURRENT.get().isMarked;
+        return CURRENT.get()[0];
     }
 
     /** Sets or lifts the mark, and returns its earlier value, which the caller must restore. */
     public static boolean mark(boolean isUntrusted) {
-        return CURRENT.get().set(isUntrusted);
-    }
-
-    /** Returns this thread's mark, for a loop that sets it often. */
-    public static UntrustedInput ofCurrentThread() {
-        return CURRENT.get();
-    }
-
-    /** Like {@link #mark}. Only the thread of this mark may call it. */
-    public boolean set(boolean isUntrusted) {
-        boolean outer = isMarked;
-        isMarked = isUntrusted;
+        boolean[] current = CURRENT.get();
+        boolean outer = current[0];
+        current[0] = isUntrusted;
         return outer;
     }
 
@@ -52,12 +41,11 @@ public final class UntrustedInput {
     }
 
     public static void validate(Runnable validation) {
-        UntrustedInput current = CURRENT.get();
-        boolean outer = current.set(true);
+        boolean outer = mark(true);
         try {
             validation.run();
         } finally {
-            current.set(outer);
+            mark(outer);
         }
     }
 }
