@@ -1,7 +1,7 @@
 package dev.lockstep.raft.model;
 
 /**
- * An immutable log entry. Its payload may share an array with those of neighboring entries.
+ * An immutable log entry. Its payload is shared by the log cache, the storage and the transport.
  *
  * @param term the term of the leader that created the entry, at least 1
  * @param index the entry's index, at least 1

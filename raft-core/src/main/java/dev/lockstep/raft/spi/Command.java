@@ -16,7 +16,6 @@ import dev.lockstep.raft.model.Payload;
  *     loss of a majority
  * @param timestampMillis the leader's log time when the command was proposed, in milliseconds since
  *     the Unix epoch. It never decreases and is the same on every replica
- * @param payload the proposed bytes. They may share an array with a whole message of many commands,
- *     so copy any small part that you retain for long
+ * @param payload the proposed bytes, which the state machine may keep
  */
 public record Command(LogPosition position, long timestampMillis, Payload payload) {}
