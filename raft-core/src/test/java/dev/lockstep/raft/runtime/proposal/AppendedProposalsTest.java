@@ -113,6 +113,19 @@ class AppendedProposalsTest {
     }
 
     @Test
+    void expiredCommandsAreForgottenBeforeTheyCommit() {
+        appended.addForwarded(run.getFirst().completion, 2, 16);
+        append(2, 17);
+        Proposal later = append(2, 18);
+        local.expire(17, null);
+        appended.forgetExpired();
+
+        Proposal[] waiting = appended.takeFor(Runs.commands(2, 11, "", "", "", "", "", "", "", ""));
+        assertThat(waiting).filteredOn(each -> each != null).hasSize(2).endsWith(later);
+        assertThat(waiting[5]).as("the forwarded one").isNotNull();
+    }
+
+    @Test
     void onlyLocalProposalsOfThisLeadershipHoldAWave() {
         appended.addForwarded(run.getFirst().completion, 2, 16);
         assertThat(appended.lastIndex()).isEqualTo(16);
