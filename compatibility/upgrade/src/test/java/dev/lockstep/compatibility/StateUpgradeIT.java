@@ -3,6 +3,7 @@ package dev.lockstep.compatibility;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.model.MemberCapabilities;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -211,12 +212,14 @@ class StateUpgradeIT {
      */
     private void awaitStoredFeatureLevels(String node) throws InterruptedException {
         Path file = cluster.data(node).resolve("capabilities");
+        String currentLevel = Integer.toString(MemberCapabilities.CURRENT_LEVEL);
         MixedCluster.poll(
                 () -> file + " lacks the feature level of a peer",
                 () -> {
                     try {
                         String stored = Files.readString(file, ISO_8859_1);
-                        return Text.matches(stored, "(feature-level=4)").size() == 2;
+                        List<String> levels = Text.matches(stored, "feature-level=(\\d+)");
+                        return levels.size() == 2 && levels.contains(currentLevel);
                     } catch (IOException e) {
                         throw new UncheckedIOException(e);
                     }
