@@ -67,11 +67,15 @@ class WavesTest {
         assertThat(waves.needed(1, now)).isEqualTo(1);
     }
 
-    /** Runs waves of five whose callers do not return, and counts those that delayed a call. */
     private int delayedAmong(int batches) {
+        return delayedAmong(batches, 5);
+    }
+
+    /** Runs waves whose callers do not return in time, and counts those that delayed a call. */
+    private int delayedAmong(int batches, int size) {
         int delayed = 0;
         for (int i = 0; i < batches; i++) {
-            start(5);
+            start(size);
             commit(0);
             if (waves.needed(1, now) > 1) {
                 delayed++;
@@ -85,6 +89,12 @@ class WavesTest {
     void callersThatDoNotReturnAreRarelyAwaited() {
         assertThat(delayedAmong(1_000)).isLessThan(15);
         assertThat(delayedAmong(10_000)).isBetween(5, 15);
+    }
+
+    @Test
+    void lateWavesAreMissesOnlyBelowHalfTheLimit() {
+        assertThat(delayedAmong(1_000, 64)).isEqualTo(1_000);
+        assertThat(delayedAmong(1_000, 63)).isLessThan(15);
     }
 
     @Test
