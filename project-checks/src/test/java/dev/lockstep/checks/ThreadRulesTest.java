@@ -60,9 +60,7 @@ class ThreadRulesTest {
 
     @Test
     void nothingRunsInTheCommonPool() {
-        // That class only returns the application's own tasks to the pool.
-        assertThat(find(ThreadRulesTest::usesCommonPool))
-                .allMatch(call -> call.contains("(RunningTask.java:"));
+        assertThat(find(ThreadRulesTest::usesCommonPool)).isEmpty();
     }
 
     /** The default {@code SecureRandom} reads a file, and {@code randomUUID} uses it. */

@@ -2,8 +2,11 @@ package com.example.inventory;
 
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.FencedLock;
+import dev.lockstep.raft.coordination.HeldLocks;
 import dev.lockstep.raft.coordination.LeaderElection;
+import java.util.List;
 import java.util.function.LongConsumer;
+import java.util.function.ObjLongConsumer;
 
 /** The samples of the guide to locks and elections. */
 final class Locks {
@@ -16,6 +19,15 @@ final class Locks {
             fencedWrite.accept(lock.token());
         } finally {
             lock.unlock();
+        }
+    }
+
+    static void transfer(
+            Coordination coordination, String from, String to, ObjLongConsumer<String> fence)
+            throws InterruptedException {
+        try (HeldLocks held = coordination.lockAll(List.of(from, to))) {
+            fence.accept(from, held.token(from));
+            fence.accept(to, held.token(to));
         }
     }
 

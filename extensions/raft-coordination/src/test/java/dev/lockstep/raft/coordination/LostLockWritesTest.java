@@ -72,13 +72,72 @@ class LostLockWritesTest {
     }
 
     @Test
-    void threadThatSkipsTheUnlockOfALostLockRecovers() {
+    void threadThatHasBeenToldOfItsLossMaySkipTheUnlock() {
         lockAndLose();
         assertThat(lock.isHeldByCurrentThread()).isFalse();
 
-        assertThatThrownBy(() -> map.put("k", "lost")).isInstanceOf(LockLostException.class);
         map.put("k", "next request");
 
         assertThat(map.get("k").orElseThrow().text()).isEqualTo("next request");
+    }
+
+    @Test
+    void findingTheLockFreeTellsOfTheLossButFindingItTakenDoesNot() {
+        lockAndLose();
+        try (Permit _ = lock.acquireAsync().join()) {
+            assertThat(lock.isLocked()).isTrue();
+            assertWritesAreRefused("stock");
+        }
+        assertThat(lock.isLocked()).isFalse();
+
+        assertThat(client.atomicLong("n").addAndGet(1)).isEqualTo(1);
+    }
+
+    @Test
+    void failedReentryDoesNotEndTheRefusals() {
+        lockAndLose();
+        assertThatThrownBy(lock::lock).isInstanceOf(LockLostException.class);
+
+        assertWritesAreRefused("stock");
+    }
+
+    @Test
+    void expiredLockRefusesEveryWriteAmongLocksThatAreStillHeld() {
+        FencedLock lasting = client.lock("lasting", Duration.ofHours(1));
+        FencedLock brief = client.lock("brief", Duration.ofMillis(50));
+        lasting.lock();
+        map.put("k", "held");
+        brief.lock();
+        brief.lost().join();
+
+        assertWritesAreRefused("brief");
+        assertThat(lasting.isHeldByCurrentThread()).isTrue();
+        assertWritesAreRefused("brief");
+
+        assertThatThrownBy(brief::unlock).isInstanceOf(LockLostException.class);
+        map.put("k", "under the lasting lock");
+        lasting.unlock();
+    }
+
+    @Test
+    void lossOfAnotherHolderRefusesNothingAndHidesNoLaterLoss() throws InterruptedException {
+        lock.lock();
+        Permit other = client.lock("other").tryAcquire(Duration.ofMinutes(1)).orElseThrow();
+        client.inspector().revokeLock(LockKind.LOCK, "other", other.token()).join();
+        other.lost().join();
+
+        lockAndLose();
+
+        assertWritesAreRefused("stock");
+        assertThat(lock.isHeldByCurrentThread()).isFalse();
+    }
+
+    private void assertWritesAreRefused(String name) {
+        for (int i = 0; i < 3; i++) {
+            assertThatThrownBy(() -> map.put("k", "lost"))
+                    .isInstanceOf(LockLostException.class)
+                    .hasMessageContaining("lost lock " + name);
+        }
+        assertThat(map.get("k").orElseThrow().text()).isEqualTo("held");
     }
 }

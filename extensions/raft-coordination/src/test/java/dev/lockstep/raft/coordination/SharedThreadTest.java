@@ -1,19 +1,24 @@
 package dev.lockstep.raft.coordination;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinTask;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Only the task that has locked may lock again, even where other tasks run on its thread. */
 @Timeout(120)
@@ -92,27 +97,55 @@ class SharedThreadTest {
         assertThat(lock.isLocked()).isFalse();
     }
 
-    @Test
-    void queuedTasksOfTheCommonPoolLeaveTheHoldersThreadAndStillRun() throws Exception {
-        Callable<Integer> other =
-                () -> {
-                    lockTwice();
-                    return unlockTwice();
-                };
-        FutureTask<Integer> queued = new FutureTask<>(other);
-        int left =
-                onWorkerOf(
-                        ForkJoinPool.commonPool(),
-                        () -> {
-                            var unused =
-                                    CompletableFuture.runAsync(
-                                            queued,
-                                            task -> ((ForkJoinTask<?>) task).fork().isDone());
-                            RunningTask.shareQueue(task -> new Thread(task).start());
-                            return ForkJoinTask.getQueuedTaskCount();
-                        });
-        assertThat(left).isZero();
-        assertThat(queued.get()).isZero();
+    /** The holder waits for a plain future, which runs the stages in its own queue. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void queuedStagesOfAnyPoolGetTheLockInTurn(boolean isShutDown) throws Exception {
+        List<CompletableFuture<Integer>> stages = new ArrayList<>();
+        try (ForkJoinPool pool = new ForkJoinPool(1)) {
+            onWorkerOf(
+                    pool,
+                    () -> {
+                        if (isShutDown) {
+                            pool.shutdown();
+                        }
+                        for (int i = 0; i < 5; i++) {
+                            stages.add(CompletableFuture.supplyAsync(this::waitUnderLock, pool));
+                        }
+                        return null;
+                    });
+        }
+        assertThat(stages).hasSize(5).map(stage -> stage.getNow(null)).containsOnly(0);
+    }
+
+    private int waitUnderLock() {
+        lockTwice();
+        try {
+            new CompletableFuture<>().completeOnTimeout(null, 20, MILLISECONDS).get();
+        } catch (InterruptedException | ExecutionException e) {
+            throw new AssertionError(e);
+        }
+        return unlockTwice();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void otherQueuedTasksKeepTheirOrder(boolean isFifo) throws Exception {
+        List<Integer> ran = new ArrayList<>();
+        try (ForkJoinPool pool =
+                new ForkJoinPool(
+                        1, ForkJoinPool.defaultForkJoinWorkerThreadFactory, null, isFifo)) {
+            onWorkerOf(
+                    pool,
+                    () -> {
+                        for (int number : List.of(1, 2, 3)) {
+                            var _ = ForkJoinTask.adapt(() -> ran.add(number)).fork();
+                        }
+                        RunningTask.shareQueue();
+                        return null;
+                    });
+        }
+        assertThat(ran).isEqualTo(isFifo ? List.of(1, 2, 3) : List.of(3, 2, 1));
     }
 
     @SuppressWarnings("LockNotBeforeTry") // another task unlocks

@@ -95,7 +95,7 @@ public final class Acquisition {
         return isGranted() && !exceedsHoldTime();
     }
 
-    private boolean exceedsHoldTime() {
+    boolean exceedsHoldTime() {
         return maxHoldNanos > 0 && clock.nanoTime() - grantedNanos >= maxHoldNanos;
     }
 

@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
 /** The holder's view of a lease. Its methods are thread-safe and lock-free. */
@@ -31,6 +32,9 @@ public final class KeptLease {
     private record Validity(long deadlineNanos, boolean valid) {}
 
     final LeaseChannel channel;
+
+    /** Counts the acquisitions that were taken from their holders while the lease went on. */
+    final AtomicLong revocations = new AtomicLong();
 
     /** Confined to the lease loop. */
     long renewAtNanos;
