@@ -78,6 +78,9 @@
         <spring-boot-4.version>4.2.1</spring-boot-4.version>
         <spring-framework.version>7.1.1</spring-framework.version>
         <hibernate.version>7.4.18.Final</hibernate.version>
+        <mybatis.version>3.6.0</mybatis.version>
+        <mybatis-spring.version>4.1.0</mybatis-spring.version>
+        <caffeine.version>3.3.1</caffeine.version>
         <h2.version>2.6.260</h2.version>
         <spring-integration.version>7.2.1</spring-integration.version>
         <shedlock.version>7.13.0</shedlock.version>

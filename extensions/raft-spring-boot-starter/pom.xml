@@ -99,6 +99,30 @@
             <optional>true</optional>
         </dependency>
         <dependency>
+            <groupId>org.mybatis</groupId>
+            <artifactId>mybatis</artifactId>
+            <version>${mybatis.version}</version>
+            <optional>true</optional>
+        </dependency>
+        <dependency>
+            <groupId>org.mybatis</groupId>
+            <artifactId>mybatis-spring</artifactId>
+            <version>${mybatis-spring.version}</version>
+            <optional>true</optional>
+        </dependency>
+        <dependency>
+            <groupId>org.hibernate.orm</groupId>
+            <artifactId>hibernate-jcache</artifactId>
+            <version>${hibernate.version}</version>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>com.github.ben-manes.caffeine</groupId>
+            <artifactId>jcache</artifactId>
+            <version>${caffeine.version}</version>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
             <groupId>com.h2database</groupId>
             <artifactId>h2</artifactId>
             <version>${h2.version}</version>
@@ -234,6 +258,7 @@
                                         <include>org.springframework:spring-tx</include>
                                         <include>org.springframework:spring-orm</include>
                                         <include>org.hibernate.orm:hibernate-core</include>
+                                        <include>org.mybatis</include>
                                         <include>io.micrometer:micrometer-tracing</include>
                                         <include>net.javacrumbs.shedlock:shedlock-core</include>
                                         <include>com.fasterxml.jackson.core:jackson-annotations:*:jar:provided</include>

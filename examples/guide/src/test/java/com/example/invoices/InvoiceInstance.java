@@ -1,5 +1,6 @@
 package com.example.invoices;
 
+import java.util.List;
 import java.util.concurrent.Semaphore;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -16,30 +17,36 @@ import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** A web service with Spring Boot's defaults, whose controller reads before it takes the lock. */
+/** A web service with Spring Boot's defaults, whose controller queries before the lock. */
 @EnableAutoConfiguration
-@Import(InvoiceService.class)
+@Import({InvoiceService.class, MonthlyInvoices.class, PaymentService.class})
 @RestController
 class InvoiceInstance {
     private static final ThreadLocal<String> holdAt = new ThreadLocal<>();
     private static final Semaphore resumed = new Semaphore(0);
 
     private final InvoiceService invoices;
+    private final MonthlyInvoices monthly;
+    private final PaymentService payments;
     private final Numberings numberings;
     private final PlatformTransactionManager transactions;
 
     InvoiceInstance(
             InvoiceService invoices,
+            MonthlyInvoices monthly,
+            PaymentService payments,
             Numberings numberings,
             PlatformTransactionManager transactions) {
         this.invoices = invoices;
+        this.monthly = monthly;
+        this.payments = payments;
         this.numberings = numberings;
         this.transactions = transactions;
     }
 
     @PostMapping("/issue")
     String issue() {
-        if (numberings.findById("shop").isEmpty()) {
+        if (!numberings.existsById("shop")) {
             throw new IllegalArgumentException("no such shop");
         }
         return Long.toString(invoices.nextNumber("shop"));
@@ -47,16 +54,34 @@ class InvoiceInstance {
 
     /**
      * Stops after the last check of the lock, with the row still {@code unlocked} or {@code
-     * flushed}.
+     * flushed}, or while {@code transferring}.
      */
     @PostMapping("/hold/{step}")
     String hold(@PathVariable String step) {
         holdAt.set(step);
         try {
-            return issue();
+            return step.equals("transferring") ? transfer("b", "a") : issue();
         } finally {
             holdAt.remove();
         }
+    }
+
+    @PostMapping("/loaded")
+    String loaded() {
+        numberings.findById("shop").orElseThrow();
+        return issue();
+    }
+
+    @PostMapping("/loop")
+    String loop() {
+        List<Long> numbers = monthly.issue(List.of("shop", "shop"));
+        return numbers.getFirst() + "," + numbers.getLast();
+    }
+
+    @PostMapping("/transfer/{from}/{to}")
+    String transfer(@PathVariable String from, @PathVariable String to) {
+        payments.transfer(from, to, from.equals("a") ? 3 : 1);
+        return "";
     }
 
     @PostMapping("/resume")
@@ -94,7 +119,7 @@ class InvoiceInstance {
                             public void beforeCommit(TransactionExecution transaction) {
                                 String step = holdAt.get();
                                 if (step != null && !transaction.isReadOnly()) {
-                                    if (step.equals("flushed")) {
+                                    if (!step.equals("unlocked")) {
                                         ((TransactionStatus) transaction).flush();
                                     }
                                     System.out.println("holding " + step + ";");

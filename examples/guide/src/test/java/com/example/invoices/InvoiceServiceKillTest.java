@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
-/** Runs {@link InvoiceService} in three members that share a database server. */
+/** Runs the guide's JPA samples in three members that share a database server. */
 @Tag("slow")
 @Timeout(600)
 @EnabledOnOs(OS.LINUX)
@@ -39,6 +39,7 @@ class InvoiceServiceKillTest {
             HttpClient.newBuilder().proxy(HttpClient.Builder.NO_PROXY).build();
     private final List<Instance> instances = new ArrayList<>();
     private final List<Long> numbers = new ArrayList<>();
+    private long transferRounds;
 
     @TempDir Path directory;
 
@@ -65,6 +66,10 @@ class InvoiceServiceKillTest {
                         "CREATE TABLE numbering (shop VARCHAR(9) PRIMARY KEY, issued BIGINT,"
                                 + " version BIGINT)");
                 sql.execute("INSERT INTO numbering VALUES ('shop', 0, 0)");
+                sql.execute(
+                        "CREATE TABLE account (owner VARCHAR(9) PRIMARY KEY, balance BIGINT,"
+                                + " version BIGINT)");
+                sql.execute("INSERT INTO account VALUES ('a', 1000, 0), ('b', 1000, 0)");
                 try {
                     for (String node : List.of("n1", "n2", "n3")) {
                         instances.add(new Instance(node, peers, server.url));
@@ -77,6 +82,11 @@ class InvoiceServiceKillTest {
                 assertThat(numbers)
                         .containsExactlyInAnyOrderElementsOf(
                                 LongStream.rangeClosed(1, issued).boxed().toList());
+                // Each round moves 3 to b and 1 back. The killed transfer has no effect.
+                assertThat(
+                                sql.queryForList(
+                                        "SELECT balance FROM account ORDER BY owner", Long.class))
+                        .containsExactly(1000 - 2 * transferRounds, 1000 + 2 * transferRounds);
             }
         }
     }
@@ -87,6 +97,9 @@ class InvoiceServiceKillTest {
         }
         issue(instances, "/issue", 50);
         issue(instances, "/twice", 2);
+        issue(instances.subList(0, 1), "/loop", 1);
+        assertThat(instances.get(0).post("/loaded").join().body())
+                .contains("from before the lock: " + Numbering.class.getName());
         issue(instances, "/in-transaction/READ_COMMITTED/true", 5);
         issue(instances, "/in-transaction/REPEATABLE_READ/false", 5);
         assertThat(instances.get(0).post("/in-transaction/REPEATABLE_READ/true").join().body())
@@ -106,9 +119,35 @@ class InvoiceServiceKillTest {
             issue(instances, "/issue", 5);
         }
 
-        CompletableFuture<?> unused = holder.hold("killed");
+        transferBothWays(instances, 15).join();
+        var _ = holder.hold("killed");
+        var _ = holder.hold("transferring");
+        CompletableFuture<Void> waiting = transferBothWays(others, 10);
         holder.kill();
         issue(others, "/issue", 5);
+        waiting.join();
+    }
+
+    private CompletableFuture<Void> transferBothWays(List<Instance> servers, int each) {
+        List<CompletableFuture<?>> calls = new ArrayList<>();
+        for (int i = 0; i < each * servers.size(); i++, transferRounds++) {
+            calls.add(succeed(servers.get(i % servers.size()), "/transfer/a/b"));
+            calls.add(succeed(servers.get((i + 1) % servers.size()), "/transfer/b/a"));
+        }
+        return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** Repeats a transfer that has lost its locks. A deadlock would use up its wait, and fail. */
+    private CompletableFuture<Void> succeed(Instance server, String path) {
+        return server.post(path)
+                .thenCompose(
+                        answer -> {
+                            if (answer.body().contains("LockLostException")) {
+                                return succeed(server, path);
+                            }
+                            assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
+                            return CompletableFuture.completedFuture(null);
+                        });
     }
 
     /**

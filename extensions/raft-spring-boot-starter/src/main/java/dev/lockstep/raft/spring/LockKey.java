@@ -5,6 +5,8 @@ import java.math.BigInteger;
 import java.time.temporal.Temporal;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +18,7 @@ import org.springframework.asm.Type;
 import org.springframework.core.DefaultParameterNameDiscoverer;
 import org.springframework.core.convert.TypeDescriptor;
 import org.springframework.expression.TypeConverter;
+import org.springframework.expression.TypedValue;
 import org.springframework.expression.spel.ExpressionState;
 import org.springframework.expression.spel.SpelCompilerMode;
 import org.springframework.expression.spel.SpelNode;
@@ -35,9 +38,10 @@ import org.springframework.expression.spel.support.StandardEvaluationContext;
 import org.springframework.expression.spel.support.StandardTypeConverter;
 import org.springframework.expression.spel.support.StandardTypeLocator;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ObjectUtils;
 
 /**
- * The expression of {@link WithLock#key}. Thread-safe.
+ * An expression of {@link WithLock#key} or {@link WithLock#keys}. Thread-safe.
  *
  * <p>SpEL reads an unknown variable as null, and appends any object to a string. Equal arguments
  * could then get different locks, and all others the same one, so this class refuses both.
@@ -70,9 +74,9 @@ final class LockKey {
     private static final TypeConverter CONVERTER = new StableText();
 
     private final Map<String, Integer> positions = new HashMap<>();
-    private final List<SpelNode> parts = new ArrayList<>();
     private final Method method;
     private final String text;
+    private final boolean allowsSeveral;
     private final SpelExpression expression;
 
     /**
@@ -80,7 +84,8 @@ final class LockKey {
      *
      * @param annotated the method itself, or the one that it inherits the annotation from
      */
-    LockKey(String text, Method method, Method annotated) {
+    LockKey(String text, boolean allowsSeveral, Method method, Method annotated) {
+        this.allowsSeveral = allowsSeveral;
         this.method = method;
         this.text = text;
         for (int i = 0; i < method.getParameterCount(); i++) {
@@ -95,8 +100,7 @@ final class LockKey {
         }
         this.expression = PARSER.parseRaw(text);
         checkReferences(expression.getAST(), false, false);
-        addParts(expression.getAST());
-        parts.forEach(this::checkType);
+        partsOf(expression.getAST()).forEach(this::checkType);
     }
 
     /**
@@ -165,14 +169,15 @@ final class LockKey {
         }
     }
 
-    private void addParts(SpelNode node) {
-        if (node instanceof OpPlus) {
-            for (int i = 0; i < node.getChildCount(); i++) {
-                addParts(node.getChild(i));
-            }
-        } else {
-            parts.add(node);
+    private static List<SpelNode> partsOf(SpelNode node) {
+        if (!(node instanceof OpPlus)) {
+            return List.of(node);
         }
+        List<SpelNode> parts = new ArrayList<>();
+        for (int i = 0; i < node.getChildCount(); i++) {
+            parts.addAll(partsOf(node.getChild(i)));
+        }
+        return parts;
     }
 
     /** Refuses an argument that goes into the name as it is, if no value of its type is stable. */
@@ -180,7 +185,10 @@ final class LockKey {
         if (node instanceof VariableReference) {
             Integer position = positions.get(node.toStringAST().substring(1));
             Class<?> type = position == null ? Object.class : method.getParameterTypes()[position];
-            if (!type.isInterface() && STABLE.stream().noneMatch(type::isAssignableFrom)) {
+            boolean isSeveral = type.isArray() || Collection.class.isAssignableFrom(type);
+            if (!type.isInterface()
+                    && !(isSeveral && allowsSeveral && node.equals(expression.getAST()))
+                    && STABLE.stream().noneMatch(type::isAssignableFrom)) {
                 checkStable(ClassUtils.resolvePrimitiveIfNecessary(type));
             }
         }
@@ -196,19 +204,48 @@ final class LockKey {
         }
     }
 
-    String evaluate(@Nullable Object[] arguments) {
+    List<String> evaluate(@Nullable Object[] arguments) {
         var context = new StandardEvaluationContext();
         context.setTypeConverter(CONVERTER);
         context.setTypeLocator(
                 new StandardTypeLocator(method.getDeclaringClass().getClassLoader()));
         positions.forEach((name, position) -> context.setVariable(name, arguments[position]));
-        for (SpelNode part : parts) {
-            // SpEL appends "null" without asking the converter.
-            if (part.getValue(new ExpressionState(context)) == null) {
+        checkNoPartIsNull(expression.getAST(), new ExpressionState(context));
+        Object value = expression.getValue(context);
+        return allowsSeveral
+                ? elementsOf(value).stream().map(LockKey::text).toList()
+                : List.of(text(value));
+    }
+
+    /** SpEL appends "null" without asking the converter, also to the names of a projection. */
+    private static void checkNoPartIsNull(SpelNode name, ExpressionState state) {
+        for (SpelNode part : partsOf(name)) {
+            if (part.getValue(state) == null) {
                 throw new IllegalArgumentException(part.toStringAST() + " is null");
             }
         }
-        return text(expression.getValue(context));
+        int last = name.getChildCount() - 1;
+        if (name instanceof CompoundExpression && name.getChild(last) instanceof Projection each) {
+            for (int i = 0; i < last; i++) {
+                state.pushActiveContextObject(name.getChild(i).getTypedValue(state));
+            }
+            for (Object element : elementsOf(state.getActiveContextObject().getValue())) {
+                state.pushActiveContextObject(new TypedValue(element));
+                state.enterScope();
+                checkNoPartIsNull(each.getChild(0), state);
+            }
+        }
+    }
+
+    /** Returns the elements of a collection, array or map, or else the value itself. */
+    private static Collection<?> elementsOf(@Nullable Object value) {
+        return switch (value) {
+            case Collection<?> several -> several;
+            case Map<?, ?> map -> map.entrySet();
+            case Object array when array.getClass().isArray() ->
+                    Arrays.asList(ObjectUtils.toObjectArray(array));
+            case null, default -> Collections.singleton(value);
+        };
     }
 
     private static String text(@Nullable Object value) {

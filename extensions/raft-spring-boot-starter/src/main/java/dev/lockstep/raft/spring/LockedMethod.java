@@ -1,19 +1,21 @@
 package dev.lockstep.raft.spring;
 
 import dev.lockstep.raft.coordination.Coordination;
-import dev.lockstep.raft.coordination.FencedLock;
+import dev.lockstep.raft.coordination.HeldLocks;
 import dev.lockstep.raft.model.NotDone;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +46,9 @@ final class LockedMethod {
                     + " value, or call withLockAsync on the lock that Coordination.lock returns";
 
     private final Method method;
-    private final LockKey key;
+    private final List<LockKey> keys = new ArrayList<>();
+    private final boolean hasSeveralKeys;
+    private final List<Class<?>> staleTypes;
     private final @Nullable Duration waitTime;
 
     /** The locked methods that this one calls on {@code this}, with its own key. */
@@ -56,12 +60,18 @@ final class LockedMethod {
         checkInterceptable(type);
         checkSynchronous(type);
         WithLock annotation = Objects.requireNonNull(annotated.getAnnotation(WithLock.class));
-        String expression = annotation.key();
-        try {
-            this.key = new LockKey(expression, method, annotated);
-        } catch (ExpressionException | IllegalArgumentException e) {
-            throw unguardable("its key \"" + expression + "\" is invalid: " + e.getMessage());
+        this.hasSeveralKeys = annotation.keys().length > 0;
+        if (hasSeveralKeys != annotation.key().isEmpty()) {
+            throw unguardable("it must have either key or keys");
         }
+        for (String text : hasSeveralKeys ? annotation.keys() : new String[] {annotation.key()}) {
+            try {
+                keys.add(new LockKey(text, hasSeveralKeys, method, annotated));
+            } catch (ExpressionException | IllegalArgumentException e) {
+                throw unguardable("its key \"" + text + "\" is invalid: " + e.getMessage());
+            }
+        }
+        this.staleTypes = List.of(annotation.mayBeStale());
         String time = annotation.waitTime();
         try {
             this.waitTime = parseTime(placeholders.resolveStringValue(time));
@@ -152,8 +162,16 @@ final class LockedMethod {
                 .anyMatch(each -> simpleName.matcher(each.getType().getSimpleName()).matches());
     }
 
-    String keyFor(List<String> slots) {
-        return key.textFor(slots);
+    boolean hasSeveralKeys() {
+        return hasSeveralKeys;
+    }
+
+    boolean mayBeStale(Object entity) {
+        return staleTypes.stream().anyMatch(type -> type.isInstance(entity));
+    }
+
+    List<String> keysFor(List<String> slots) {
+        return keys.stream().map(key -> key.textFor(slots)).toList();
     }
 
     void covers(LockedMethod callee) {
@@ -169,35 +187,36 @@ final class LockedMethod {
     }
 
     LockHold acquire(Coordination coordination, @Nullable Object[] arguments) {
-        String name;
-        FencedLock lock;
+        Set<String> names = new TreeSet<>();
         try {
-            name = key.evaluate(arguments);
-            lock = coordination.lock(name);
+            keys.forEach(key -> names.addAll(key.evaluate(arguments)));
+            Optional<HeldLocks> held =
+                    waitTime == null
+                            ? Optional.of(coordination.lockAll(names))
+                            : coordination.tryLockAll(names, waitTime);
+            if (held.isEmpty()) {
+                long millis = Objects.requireNonNull(waitTime).toMillis();
+                throw notAcquired(names, " within " + millis + " ms", null);
+            }
+            return new LockHold(
+                    held.get(),
+                    names.stream().allMatch(name -> coordination.lock(name).getHoldCount() > 1));
         } catch (ExpressionException | IllegalArgumentException e) {
             throw new IllegalArgumentException(
                     this + " did not run, because its key is invalid: " + e.getMessage(), e);
-        }
-        try {
-            if (waitTime == null) {
-                lock.lockInterruptibly();
-            } else if (!lock.tryLock(
-                    TimeUnit.NANOSECONDS.convert(waitTime), TimeUnit.NANOSECONDS)) {
-                throw notAcquired(name, " within " + waitTime.toMillis() + " ms", null);
-            }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw notAcquired(name, ": its thread was interrupted", e);
+            throw notAcquired(names, ": its thread was interrupted", e);
         } catch (NotDone e) {
-            throw notAcquired(name, ": " + e.getMessage(), e);
+            throw notAcquired(names, ": " + e.getMessage(), e);
         }
-        return new LockHold(lock, name);
     }
 
     private LockNotAcquiredException notAcquired(
-            String name, String detail, @Nullable Exception cause) {
+            Set<String> names, String detail, @Nullable Exception cause) {
+        String locks = (names.size() == 1 ? "lock " : "all the locks ") + String.join(", ", names);
         return new LockNotAcquiredException(
-                this + " did not run, because it did not get lock " + name + detail, cause);
+                this + " did not run, because it did not get " + locks + detail, cause);
     }
 
     /** Refuses a lazy result that the declared type has concealed. */

@@ -5,6 +5,7 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
@@ -85,6 +86,10 @@ final class OpenTransaction implements TransactionSynchronization {
 
     void keep(LockHold hold) {
         holds.add(new TransactionHold(hold));
+    }
+
+    Stream<LockHold> keptHolds() {
+        return holds.stream().map(kept -> kept.hold);
     }
 
     void checkLocks() {

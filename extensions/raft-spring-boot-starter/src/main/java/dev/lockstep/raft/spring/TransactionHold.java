@@ -5,7 +5,7 @@ import org.springframework.transaction.support.TransactionSynchronization;
 
 /** Keeps a lock until a transaction completes, and prevents the commit if the lock is lost. */
 final class TransactionHold implements TransactionSynchronization {
-    private final LockHold hold;
+    final LockHold hold;
 
     TransactionHold(LockHold hold) {
         this.hold = hold;
@@ -14,7 +14,7 @@ final class TransactionHold implements TransactionSynchronization {
 
     @Override
     public void beforeCommit(boolean readOnly) {
-        hold.checkedToken();
+        hold.locks.checkHeld();
     }
 
     @Override

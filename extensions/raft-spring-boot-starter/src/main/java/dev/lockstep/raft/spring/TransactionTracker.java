@@ -46,6 +46,7 @@ record TransactionTracker(PlatformTransactionManager manager)
             return;
         }
         open.begun();
+        CallTransactions.bypassCaches();
         if (!transaction.isReadOnly()) {
             LockInterceptor.runningHolds().forEach(open::keep);
         }

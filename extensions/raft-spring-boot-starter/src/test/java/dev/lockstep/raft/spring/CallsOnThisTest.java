@@ -21,6 +21,20 @@ class CallsOnThisTest {
         public void sell(String item) {}
     }
 
+    static class WithOneOfItsKeys extends Shop {
+        @WithLock(keys = {"'stock/' + #p0", "'stock/' + #p1"})
+        public void swap(String returned, String sold) {
+            sell(sold);
+        }
+    }
+
+    static class WithAFurtherKey extends WithOneOfItsKeys {
+        @WithLock(key = "'stock/' + #p0")
+        public void exchange(String returned, String sold) {
+            swap(returned, sold);
+        }
+    }
+
     static class InALoop extends Shop {
         public void all(List<String> items) {
             for (String item : items) {
@@ -176,6 +190,7 @@ class CallsOnThisTest {
     @ValueSource(
             classes = {
                 InALoop.class,
+                WithAFurtherKey.class,
                 ByReference.class,
                 InAnInnerClass.class,
                 BesideAProxy.class,
@@ -195,6 +210,7 @@ class CallsOnThisTest {
             classes = {
                 OnOthers.class,
                 WithTheSameKey.class,
+                WithOneOfItsKeys.class,
                 WithTheSameNumber.class,
                 Overriding.class
             })

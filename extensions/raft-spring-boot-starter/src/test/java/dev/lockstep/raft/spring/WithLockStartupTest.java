@@ -129,6 +129,16 @@ class WithLockStartupTest {
         void run(byte[] item) {}
     }
 
+    static class NoKey {
+        @WithLock
+        void run() {}
+    }
+
+    static class KeyAndKeys {
+        @WithLock(key = "'a'", keys = "'b'")
+        void run() {}
+    }
+
     static class NoUnit {
         @WithLock(key = "'a'", waitTime = "5")
         void run() {}
@@ -185,6 +195,8 @@ class WithLockStartupTest {
                 arguments(UnquotedText.class, "single quotes"),
                 arguments(UnknownName.class, "-parameters"),
                 arguments(UnstableKey.class, "byte[] may differ"),
+                arguments(NoKey.class, "either key or keys"),
+                arguments(KeyAndKeys.class, "either key or keys"),
                 arguments(NoUnit.class, "must have a unit"),
                 arguments(UnknownProperty.class, "${missing}"),
                 arguments(LazyBean.class, "Remove that modifier"),

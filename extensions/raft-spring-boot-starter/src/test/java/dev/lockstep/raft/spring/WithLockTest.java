@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -97,6 +98,19 @@ class WithLockTest {
         @Transactional
         public <T> T transacted(String item, Callable<T> work) throws Exception {
             return work.call();
+        }
+
+        @WithLock(
+                keys = {"'stock/' + #p0", "#p1.!['stock/' + #this]"},
+                waitTime = "0s")
+        @Transactional
+        public <T> T several(String item, List<?> more, Callable<T> work) throws Exception {
+            return work.call();
+        }
+
+        @WithLock(keys = "#p0")
+        public long named(String... names) {
+            return CurrentLock.tokenOf(names[0]);
         }
 
         @WithLock(key = "'stock/a'")
@@ -216,6 +230,53 @@ class WithLockTest {
         application()
                 .withBean(Till.class, () -> (Till<?>) repository.getProxy())
                 .run(context -> assertThat(till(context).sell("a")).isPositive());
+    }
+
+    @Test
+    void eachOfSeveralKeysHasItsLockAndToken() {
+        withShop(
+                shop -> {
+                    shop.several(
+                            "b",
+                            List.of("a", "b"),
+                            () -> {
+                                assertThat(CurrentLock.tokenOf("stock/a"))
+                                        .isEqualTo(lock("a").token())
+                                        .isLessThan(CurrentLock.tokenOf("stock/b"));
+                                return assertThatThrownBy(CurrentLock::token)
+                                        .hasMessageContaining("CurrentLock.tokenOf(name)");
+                            });
+                    assertThat(shop.named("stock/b", "stock/a")).isPositive();
+                });
+        assertThat(transactions.events).containsExactly("begin locked", "commit locked");
+    }
+
+    @Test
+    void losingOneOfSeveralLocksRollsBack() {
+        withShop(
+                shop ->
+                        assertThatThrownBy(() -> shop.several("a", List.of("b"), () -> lose("b")))
+                                .isInstanceOf(LockLostException.class)
+                                .hasMessageContaining("stock/b"));
+        assertThat(transactions.events).containsExactly("begin locked", "rollback locked");
+    }
+
+    @Test
+    void callThatLacksOneOfSeveralLocksDoesNotRun() {
+        withShop(
+                shop -> {
+                    try (Permit _ = lock("b").acquireAsync().join()) {
+                        assertThatThrownBy(() -> shop.several("a", List.of("b"), () -> 1))
+                                .isInstanceOf(LockNotAcquiredException.class);
+                    }
+                    for (Object invalid : new Object[] {null, 1.5, "b".repeat(200)}) {
+                        List<Object> more = Collections.singletonList(invalid);
+                        assertThatThrownBy(() -> shop.several("a", more, () -> 1))
+                                .isInstanceOf(IllegalArgumentException.class);
+                    }
+                    assertThatThrownBy(shop::named).hasMessageContaining("at least one name");
+                });
+        assertThat(transactions.events).isEmpty();
     }
 
     @Test

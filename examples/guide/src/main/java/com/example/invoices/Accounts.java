@@ -1,0 +1,5 @@
+package com.example.invoices;
+
+import org.springframework.data.repository.CrudRepository;
+
+interface Accounts extends CrudRepository<Account, String> {}
