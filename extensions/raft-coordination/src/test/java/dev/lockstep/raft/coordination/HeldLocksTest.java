@@ -36,7 +36,7 @@ class HeldLocksTest {
 
     @Test
     void eachLockHasItsOwnTokenAndIsAnOrdinaryReentrantLock() throws InterruptedException {
-        client.lock("b").lock();
+        HeldLocks outer = client.lockAll(List.of("b"));
         try (HeldLocks held = client.lockAll(List.of("b", "a", "b"))) {
             assertThat(held.names()).containsExactly("a", "b");
             assertThat(held.token("a"))
@@ -46,7 +46,7 @@ class HeldLocksTest {
         }
         assertThat(client.lock("a").isLocked()).isFalse();
         assertThat(client.lock("b").getHoldCount()).isOne();
-        client.lock("b").unlock();
+        outer.close();
     }
 
     @Test

@@ -102,6 +102,7 @@ class LostLockWritesTest {
     }
 
     @Test
+    @SuppressWarnings("LockNotBeforeTry") // the order of the unlocks is the subject
     void expiredLockRefusesEveryWriteAmongLocksThatAreStillHeld() {
         FencedLock lasting = client.lock("lasting", Duration.ofHours(1));
         FencedLock brief = client.lock("brief", Duration.ofMillis(50));
