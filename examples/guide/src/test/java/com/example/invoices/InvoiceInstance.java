@@ -68,7 +68,7 @@ class InvoiceInstance {
 
     @PostMapping("/loaded")
     String loaded() {
-        numberings.findById("shop").orElseThrow();
+        var _ = numberings.findById("shop").orElseThrow();
         return issue();
     }
 
