@@ -13,6 +13,7 @@ import dev.lockstep.raft.coordination.ConnectionState;
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.DistributedCountDownLatch;
 import dev.lockstep.raft.coordination.FencedLock;
+import dev.lockstep.raft.coordination.HeldLocks;
 import dev.lockstep.raft.coordination.LeaderElection;
 import dev.lockstep.raft.coordination.Lease;
 import dev.lockstep.raft.coordination.Permit;
@@ -311,6 +312,10 @@ final class Kinds {
                     }
                 },
                 Permit.class);
+        onCoordination(
+                "several locks",
+                (client, name) -> client.lockAll(List.of(name, name + "/other")).close(),
+                HeldLocks.class);
         onCoordination(
                 "semaphore",
                 (client, name) ->
