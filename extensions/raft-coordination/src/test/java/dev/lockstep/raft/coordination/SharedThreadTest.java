@@ -102,7 +102,19 @@ class SharedThreadTest {
     @ValueSource(booleans = {false, true})
     void queuedStagesOfAnyPoolGetTheLockInTurn(boolean isShutDown) throws Exception {
         List<CompletableFuture<Integer>> stages = new ArrayList<>();
-        try (ForkJoinPool pool = new ForkJoinPool(1)) {
+        // A second thread would steal the stages while the first waits for the lock.
+        try (ForkJoinPool pool =
+                new ForkJoinPool(
+                        1,
+                        ForkJoinPool.defaultForkJoinWorkerThreadFactory,
+                        null,
+                        true,
+                        1,
+                        1,
+                        1,
+                        _ -> true,
+                        1,
+                        MINUTES)) {
             onWorkerOf(
                     pool,
                     () -> {
