@@ -171,7 +171,13 @@ class RocksGroupTest {
 
         assertThatThrownBy(() -> group("n1").backup().join().close())
                 .hasMessageContaining("checksum mismatch");
-        assertThat(cluster.host("n1").findings().toString()).contains("failed verification");
+        assertThat(cluster.host("n1").findings())
+                .as("whether the backup or a compaction has found it")
+                .anySatisfy(
+                        finding -> {
+                            assertThat(finding.code()).isEqualTo("STORE_CORRUPT");
+                            assertThat(finding.message()).contains("checksum mismatch");
+                        });
     }
 
     private long replay(Path source) throws IOException {
