@@ -39,6 +39,8 @@ public final class RecordedHash {
     /** The hash of the previous process, until the replay has been checked. */
     private @Nullable StateHash earlier;
 
+    private boolean isBeingChecked;
+
     /** Reads the record. Called on the log thread. */
     public RecordedHash(LogStore store, GroupId group, EventLoop writer) {
         this.store = store;
@@ -49,6 +51,15 @@ public final class RecordedHash {
 
     @Nullable StateHash earlier() {
         return earlier;
+    }
+
+    /** Returns whether the replay has reached the record's index, and its hash is to come. */
+    boolean isBeingChecked() {
+        return isBeingChecked && earlier != null;
+    }
+
+    void isBeingChecked(boolean now) {
+        isBeingChecked = now;
     }
 
     /** Compares a hash with that of the previous process, or returns null for another index. */

@@ -10,39 +10,47 @@ import org.jspecify.annotations.Nullable;
  *     null
  * @param scheme that of the hash which has differed, if one has
  */
-public record ComparisonStatus(Standing standing, @Nullable String cause, long scheme) {
-    public static final ComparisonStatus PENDING = new ComparisonStatus(Standing.PENDING, null, 0);
-    public static final ComparisonStatus CLEARED = new ComparisonStatus(Standing.CLEARED, null, 0);
+public record ComparisonStatus(ComparisonPhase phase, @Nullable String cause, long scheme) {
+    public static final ComparisonStatus CLEARED = of(ComparisonPhase.CLEARED);
 
     /** Has a reserved scheme, so that the record on disk tells it from other differences. */
     public static final ComparisonStatus REPLAY_DIFFERS = differs(0x7265_706c_6179L);
 
+    public static ComparisonStatus of(ComparisonPhase phase) {
+        return new ComparisonStatus(phase, null, 0);
+    }
+
+    public Standing standing() {
+        return phase.standing();
+    }
+
     public boolean isOfReplay() {
-        return standing == Standing.DIFFERS && scheme == REPLAY_DIFFERS.scheme;
+        return phase == ComparisonPhase.DIFFERS && scheme == REPLAY_DIFFERS.scheme;
     }
 
     public ComparisonStatus because(String explanation) {
-        return new ComparisonStatus(standing, explanation, scheme);
+        return new ComparisonStatus(phase, explanation, scheme);
     }
 
     public static ComparisonStatus differs(long scheme) {
-        return new ComparisonStatus(Standing.DIFFERS, null, scheme);
+        return new ComparisonStatus(ComparisonPhase.DIFFERS, null, scheme);
     }
 
     /** Returns the status of a replica that will be compared once that is possible. */
     public static ComparisonStatus uncompared(String cause) {
-        return new ComparisonStatus(Standing.UNCOMPARED, cause, 0);
+        return new ComparisonStatus(ComparisonPhase.UNCOMPARED, cause, 0);
     }
 
     /** Returns the status of a replica whose application wants no comparison. */
     public static ComparisonStatus skipped(String cause) {
-        return new ComparisonStatus(Standing.CLEARED, cause, 0);
+        return new ComparisonStatus(ComparisonPhase.CLEARED, cause, 0);
     }
 
     /** Returns why the replica is not ready although it has caught up, or null. */
     public @Nullable String notReady() {
-        return switch (standing) {
-            case PENDING -> "waits for its state to be compared with the other replicas'";
+        return switch (phase) {
+            case CHECKING, COMPARING, LEADING ->
+                    "waits for its state to be compared with the other replicas'";
             case DIFFERS ->
                     "has a state that differs from "
                             + (isOfReplay()
@@ -57,7 +65,7 @@ public record ComparisonStatus(Standing standing, @Nullable String cause, long s
                             + " stateHash differently must also raise stateHashVersion. To change"
                             + " what a command does or stores, follow 'Changing an effect or an"
                             + " encoding' in docs/operations/upgrading.md instead";
-            case UNCOMPARED, CLEARED -> null;
+            case OPENED, REPLAYING, UNCOMPARED, CLEARED -> null;
         };
     }
 }

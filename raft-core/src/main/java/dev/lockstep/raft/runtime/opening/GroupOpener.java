@@ -3,7 +3,6 @@ package dev.lockstep.raft.runtime.opening;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.log.CommandTracker;
 import dev.lockstep.raft.core.state.FounderSource;
-import dev.lockstep.raft.message.Standing;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Membership;
@@ -406,10 +405,6 @@ public final class GroupOpener {
                             options,
                             request.seed(),
                             clock.nanoTime());
-            if (!request.asWitness()) {
-                boolean differs = request.handle().view().hasFailedComparison();
-                core.controls().openWith(differs ? Standing.DIFFERS : Standing.PENDING);
-            }
             if (state != null) {
                 core.controls().setInitialStore(state.initialStore());
             }
