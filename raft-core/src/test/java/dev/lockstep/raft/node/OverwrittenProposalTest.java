@@ -68,7 +68,13 @@ class OverwrittenProposalTest {
         long last = old.status().lastIndex();
         CompletableFuture<Payload> lost = old.propose(Payload.of("lost"));
         CompletableFuture<Payload> lostToo = old.propose(Payload.of("lost too"));
-        await().until(() -> old.status().lastIndex() == last + 2);
+        await().until(
+                        () -> {
+                            // The second proposal may wait a few milliseconds for the first.
+                            clocks.get(stopped).stoppedAt =
+                                    clocks.get(stopped).nanoTime() + 3_000_000;
+                            return old.status().lastIndex() == last + 2;
+                        });
         await().until(() -> groups.values().stream().anyMatch(OverwrittenProposalTest::leads));
         RaftGroup next =
                 groups.values().stream().filter(OverwrittenProposalTest::leads).findAny().get();

@@ -171,11 +171,18 @@ class TrialDecodingTest {
         assertOnlyNewValueIsHeldBack("n3");
     }
 
+    /** An isolated member may disconnect at any time, and would otherwise be skipped then. */
+    private void needOldMembersForTheQuorum() {
+        cluster.close();
+        cluster = RaftCluster.simulated(4, 1);
+    }
+
     @Test
     void everyReleaseIsAsked() {
-        open(NEW, NEW + "|oz", OLD);
+        needOldMembersForTheQuorum();
+        open(NEW, NEW + "|oz", OLD, OLD);
         lead("n1");
-        cluster.isolate("n3");
+        cluster.isolate("n3", "n4");
         var call = on("n1").propose(ship("1 lb"));
         cluster.pass(Duration.ofMillis(300));
         cluster.heal();
@@ -184,9 +191,10 @@ class TrialDecodingTest {
 
     @Test
     void memberThatWasUpgradedMeanwhileDoesNotAnswerForItsOldRelease() {
-        open(NEW, OLD, OLD);
+        needOldMembersForTheQuorum();
+        open(NEW, OLD, OLD, OLD);
         lead("n1");
-        cluster.isolate("n3");
+        cluster.isolate("n3", "n4");
         cluster.kill("n2");
         var call = on("n1").propose(ship("1 lb"));
         cluster.pass(Duration.ofMillis(200));
