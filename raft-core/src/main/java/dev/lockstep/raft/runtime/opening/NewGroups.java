@@ -53,7 +53,7 @@ public final class NewGroups {
     private final Map<GroupHandle, Waiting> waiting = new LinkedHashMap<>();
     private boolean polling;
 
-    /** Whether a group has been seen bootstrapped on this host. */
+    /** Whether this host stores a group, open or not, so that it has not lost its directory. */
     private boolean hasData;
 
     private static final class Waiting {
@@ -84,6 +84,7 @@ public final class NewGroups {
         this.self = self;
         this.stored = new HashSet<>(stored);
         this.unopened = new HashSet<>(stored);
+        this.hasData = !stored.isEmpty();
     }
 
     /**

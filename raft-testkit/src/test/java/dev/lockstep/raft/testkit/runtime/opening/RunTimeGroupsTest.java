@@ -105,6 +105,24 @@ class RunTimeGroupsTest {
     }
 
     @Test
+    void newGroupStartsBesideAStoredOneThatIsNotOpenWhileAPeerIsDown() {
+        try (RaftCluster four = RaftCluster.simulated(4, 1)) {
+            List<String> nodes = List.of("n1", "n2", "n3");
+            nodes.forEach(
+                    node -> four.host(node).open("old", ids("n1", "n2", "n3"), new Counter()));
+            four.host("n1").group("old").propose(Payload.EMPTY).join();
+            four.kill("n4");
+            nodes.forEach(four::stop);
+            nodes.forEach(four::start);
+
+            nodes.forEach(
+                    node -> four.host(node).open("new", ids("n1", "n2", "n3"), new Counter()));
+
+            assertThat(four.host("n1").group("new").propose(Payload.EMPTY).join().asLong()).isOne();
+        }
+    }
+
+    @Test
     void initialVoterThatIsKnownNowhereFailsAtOnce() {
         found(0);
 
