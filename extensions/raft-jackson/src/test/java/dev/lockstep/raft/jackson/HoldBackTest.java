@@ -200,6 +200,30 @@ class HoldBackTest {
     }
 
     @Test
+    void lateRollbackOfOneHostHoldsNothingBack() {
+        open(newRelease(), newRelease(), newRelease());
+        on("n1").propose(MOVE).join();
+
+        deploy("n3", oldRelease());
+
+        assertThat(on("n3").status().fault()).isNotNull();
+        assertThat(on("n1").propose(MOVE).join().asString()).isEqualTo("2");
+    }
+
+    @Test
+    void newCommandPassesBeforeTheLastHostHasBeenCompared() {
+        open(newRelease(), newRelease(), oldRelease());
+        lead("n1");
+        on("n1").propose(ADD).join();
+        restart("n3");
+        cluster.host("n3").open("g", VOTERS, newRelease());
+
+        on("n3").awaitReady().join();
+
+        assertThat(on("n1").propose(MOVE).join().asString()).isEqualTo("2");
+    }
+
+    @Test
     void hostsOfBothReleasesTellANewCommandFromAnInvalidOne() {
         open(newRelease(), oldRelease(), oldRelease());
         for (String node : List.of("n1", "n2")) {

@@ -34,15 +34,19 @@ import java.util.zip.InflaterInputStream;
  * <p>A default stands for all unlisted groups. A command must then pass one of the defaults that
  * are related to the group's local schema.
  *
+ * <p>A group that is listed more than once is <em>on trial</em>: its replica has not passed its
+ * opening comparison, and a command must pass one of the schemas. The last is one that the replica
+ * has served with, and the only one that 0.11 reads. An empty one says that the replica is new.
+ *
  * @param listed the schema IDs by group key; an empty one means that the group has no schema
  * @param defaults the schema IDs marked "*", which have too many groups to list
  */
-record AdvertisedSchemas(Map<Long, String> listed, List<String> defaults) {
+record AdvertisedSchemas(Map<Long, List<String>> listed, List<String> defaults) {
     private static final int MAX_DESCRIPTION_BYTES = 1 << 20;
 
     /** Reads the text, skipping entries of any other format. */
     static AdvertisedSchemas parse(String text) {
-        Map<Long, String> listed = new TreeMap<>();
+        Map<Long, List<String>> listed = new TreeMap<>();
         List<String> defaults = new ArrayList<>();
         for (String entry : text.split(";", -1)) {
             int colon = entry.indexOf(':');
@@ -50,9 +54,13 @@ record AdvertisedSchemas(Map<Long, String> listed, List<String> defaults) {
                 String description = decompress(entry.substring(0, Math.max(colon, 0)));
                 for (String key : entry.substring(colon + 1).split(",", -1)) {
                     if (key.equals("*")) {
+                        defaults.remove(description);
                         defaults.add(description);
                     } else {
-                        listed.put(Long.parseUnsignedLong(key, Character.MAX_RADIX), description);
+                        long group = Long.parseUnsignedLong(key, Character.MAX_RADIX);
+                        List<String> ids = listed.computeIfAbsent(group, _ -> new ArrayList<>(1));
+                        ids.remove(description);
+                        ids.add(description);
                     }
                 }
             } catch (IOException | IllegalArgumentException ignored) {
@@ -64,11 +72,16 @@ record AdvertisedSchemas(Map<Long, String> listed, List<String> defaults) {
 
     /** Returns the schema IDs of which one is that of a group, or none if it has no schema. */
     List<String> candidates(long group, Predicate<String> isRelated) {
-        String description = listed.get(group);
-        if (description == null) {
-            return defaults.stream().filter(isRelated).toList();
-        }
-        return description.isEmpty() ? List.of() : List.of(description);
+        List<String> ids = listed.get(group);
+        return (ids == null ? defaults : ids)
+                .stream()
+                        .filter(id -> !id.isEmpty() && (ids != null || isRelated.test(id)))
+                        .toList();
+    }
+
+    /** Returns whether the host's replica of a group is new, and has yet to pass. */
+    boolean isNew(long group) {
+        return listed.getOrDefault(group, defaults).contains("");
     }
 
     /** Returns the entry of a compressed description. Without groups, it is a default. */

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class MemberSchemas implements HoldBack {
     private final long group;
     private final LocalSchema local;
+    private final OwnSchemas own;
     private final CapabilityTable table;
     private volatile Supplier<@Nullable Configuration> members = () -> null;
     private volatile Differences differences =
@@ -42,7 +43,8 @@ public final class MemberSchemas implements HoldBack {
             List<NodeId> alike,
             List<Release> releases) {}
 
-    MemberSchemas(long group, LocalSchema local, CapabilityTable table) {
+    MemberSchemas(long group, LocalSchema local, OwnSchemas own, CapabilityTable table) {
+        this.own = own;
         this.group = group;
         this.local = local;
         this.table = table;
@@ -80,7 +82,9 @@ public final class MemberSchemas implements HoldBack {
 
     @Override
     public void decode(Payload command) {
-        local.decode(command);
+        if (!own.replacesSchema(group)) { // this release may be the faulty one
+            local.decode(command);
+        }
     }
 
     /** Returns whether a host may have accepted a command that this one cannot decode. */
@@ -159,16 +163,21 @@ public final class MemberSchemas implements HoldBack {
         String description = SchemaId.description(local.id());
         for (ReplicaId member : configuration.membership().replicas()) {
             NodeId node = member.node();
-            if (member.isWitness() || node.equals(self())) {
+            if (member.isWitness()
+                    || node.equals(self())
+                    || (table.schemasOf(node).isNew(group)
+                            && !configuration.membership().isVoter(member))) {
                 continue;
             }
             List<String> theirs = table.schemasOf(node).candidates(group, local::isRelated);
             if (!theirs.contains(local.id()) && theirs.stream().anyMatch(SchemaId::hasCodeHash)) {
                 releases.computeIfAbsent(theirs, unused -> new ArrayList<>()).add(member);
             }
-            if (theirs.stream().map(SchemaId::description).anyMatch(description::equals)) {
+            List<String> descriptions =
+                    theirs.stream().map(SchemaId::description).distinct().toList();
+            if (descriptions.equals(List.of(description))) {
                 alike.add(node);
-            } else {
+            } else if (!descriptions.contains(description)) {
                 List<Check> checks = local.checksFor(theirs);
                 if (!checks.isEmpty()) {
                     differing.computeIfAbsent(checks, unused -> new ArrayList<>()).add(node);

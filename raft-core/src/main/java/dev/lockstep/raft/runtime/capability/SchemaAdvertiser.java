@@ -34,7 +34,14 @@ public final class SchemaAdvertiser {
         }
         LocalSchema local = own.opened(group.key(), schema, SchemaId.of(description, codeHash));
         changed();
-        return new MemberSchemas(group.key(), local, attributes.capabilities());
+        return new MemberSchemas(group.key(), local, own, attributes.capabilities());
+    }
+
+    /** Advertises only a group's own schema, because its replica has passed its comparison. */
+    public void passed(GroupId group) {
+        if (own.passed(group.key())) {
+            changed();
+        }
     }
 
     public void removed(GroupId group) {

@@ -23,6 +23,7 @@ public final class CatchUpCheck {
     private final GroupContext group;
     private final long openedNanos;
     private final GroupLifecycle lifecycle;
+    private volatile Runnable onCaughtUp = () -> {};
     private boolean started;
     private volatile boolean caughtUp;
 
@@ -46,6 +47,11 @@ public final class CatchUpCheck {
         caughtUp = false;
     }
 
+    /** Sets what runs, on any thread, when the replica has caught up and passed its comparison. */
+    public void onCaughtUp(Runnable action) {
+        onCaughtUp = action;
+    }
+
     public boolean hasCaughtUp() {
         return caughtUp;
     }
@@ -58,6 +64,9 @@ public final class CatchUpCheck {
 
     /** Records that a barrier was passed, before its future completes, and returns its index. */
     long reached(long index, Payload unusedResponse) {
+        if (!caughtUp) {
+            onCaughtUp.run();
+        }
         caughtUp = true;
         group.view().endPending();
         return index;

@@ -31,7 +31,7 @@ public interface HoldBack {
     /** Returns whether the group keeps its quorum if these members halt. */
     boolean hasQuorumWithout(List<ReplicaId> absent);
 
-    /** Decodes a command with this host's code, and throws if that fails. */
+    /** Decodes another host's command with this host's code, and throws to hold it back. */
     void decode(Payload command);
 
     /** Returns the host that this object belongs to. */

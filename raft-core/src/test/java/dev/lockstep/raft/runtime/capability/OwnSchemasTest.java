@@ -6,6 +6,8 @@ import dev.lockstep.raft.spi.CommandSchema;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class OwnSchemasTest {
     private static final int GROUPS = 100_000;
@@ -25,8 +27,13 @@ class OwnSchemasTest {
         }
     }
 
-    private void open(long group, String description) {
+    private void openOnTrial(long group, String description) {
         own.opened(group, new Schema(description), description);
+    }
+
+    private void open(long group, String description) {
+        openOnTrial(group, description);
+        own.passed(group);
     }
 
     private List<String> seen(long group, String by) {
@@ -58,6 +65,47 @@ class OwnSchemasTest {
         assertThat(seen(999, "a2")).containsExactly("a2");
         open(0, "a1");
         assertThat(seen(999, "a2")).containsExactly("a1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, OwnSchemas.MAX_LISTED, 1000})
+    void earlierSchemaOutlastsRestartsUntilTheReplicaHasPassed(int count) {
+        List<Long> groups = LongStream.range(0, count).boxed().toList();
+        groups.forEach(group -> open(group, "a1"));
+        for (int boot = 0; boot < 3; boot++) {
+            restart(groups);
+            groups.forEach(group -> openOnTrial(group, "a2"));
+            assertThat(seen(0, "a1")).as("the last is for 0.11").containsExactly("a2", "a1");
+        }
+        groups.stream().skip(1).forEach(own::passed);
+        assertThat(seen(0, "a1")).containsExactly("a2", "a1");
+
+        own.passed(0);
+
+        groups.forEach(group -> assertThat(seen(group, "a1")).containsExactly("a2"));
+    }
+
+    @Test
+    void unopenedGroupsKeepTheEarlierDefaultIfTheHostDiesOnTrial() {
+        List<Long> groups = LongStream.range(0, 300).boxed().toList();
+        groups.forEach(group -> open(group, "a1"));
+        for (int boot = 0; boot < 3; boot++) {
+            restart(groups);
+            openOnTrial(0, "a2");
+            assertThat(seen(299, "a1")).contains("a1");
+        }
+    }
+
+    @Test
+    void replicaIsNewUntilItHasPassed() {
+        openOnTrial(1, "a1");
+        assertThat(AdvertisedSchemas.parse(own.text()).isNew(1)).isTrue();
+        assertThat(seen(1, "a2")).containsExactly("a1");
+
+        own.passed(1);
+        restart(List.of(1L));
+        openOnTrial(1, "a2");
+        assertThat(AdvertisedSchemas.parse(own.text()).isNew(1)).isFalse();
     }
 
     @Test
