@@ -18,6 +18,7 @@ import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.diagnosis.Output;
 import dev.lockstep.raft.testkit.diagnosis.Values;
 import dev.lockstep.raft.testkit.machine.OwnedMachines;
+import dev.lockstep.raft.testkit.machine.UndeclaredTables;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -107,14 +108,16 @@ public final class StateMachineFixture<C, Q, R> implements AutoCloseable {
     public R read(Q query) {
         Payload payload = codecs.queries().encode(query);
         PreparedQuery<Payload> prepared = machine.prepareQuery(payload);
-        if (prepared == null) {
-            return codecs.results().decode(machine.query(payload));
-        }
+        Payload result;
         try {
-            return codecs.results().decode(call(prepared::run));
+            result = prepared == null ? machine.query(payload) : call(prepared::run);
         } finally {
-            prepared.close();
+            if (prepared != null) {
+                prepared.close();
+            }
         }
+        UndeclaredTables.requireNone(machine);
+        return codecs.results().decode(result);
     }
 
     /** Returns the events of the last command, in the order of their publication. */
@@ -178,6 +181,7 @@ public final class StateMachineFixture<C, Q, R> implements AutoCloseable {
         Command command = new Command(new LogPosition(1, ++index), timeMillis, payload);
         Output output = Output.of(machine, command, EventSink.DISCARD);
         commitStore(machine);
+        UndeclaredTables.requireNone(machine);
         events = output.events();
         return codecs.results().decode(output.result());
     }

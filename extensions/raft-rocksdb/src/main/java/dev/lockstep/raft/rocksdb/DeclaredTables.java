@@ -1,5 +1,6 @@
 package dev.lockstep.raft.rocksdb;
 
+import dev.lockstep.raft.model.HostFinding;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -7,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,6 +39,7 @@ final class DeclaredTables {
     private static final Warned UNORDERED = new Warned();
 
     private final Class<?> owner;
+    private final Set<String> undeclared = new ConcurrentSkipListSet<>();
     private final Set<Table<?, ?>> all = new HashSet<>();
     private final Map<String, List<Table<?, ?>>> byName = new TreeMap<>();
 
@@ -90,14 +93,27 @@ final class DeclaredTables {
         if (table.isRaw() || contains(table) || byName.containsKey(table.name())) {
             return;
         }
-        if (UNDECLARED.add(owner, table)) {
-            LOG.warn(
-                    "{} uses the table '{}' without declaring it, so its rows are not checked when"
-                            + " a replica opens. A release that cannot read them would pass the"
-                            + " deploy, and then halt every replica. Return the table from"
-                            + " declaredTables()",
-                    owner.getName(),
-                    table.name());
+        if (!undeclared.contains(table.name()) && undeclared.size() < MAX_WARNINGS) {
+            undeclared.add(table.name());
         }
+        if (UNDECLARED.add(owner, table)) {
+            LOG.warn("{}", describeUndeclared(table.name()));
+        }
+    }
+
+    /** Returns the undeclared tables that were used. The testkit fails on these findings. */
+    List<HostFinding> findings() {
+        return undeclared.stream()
+                .map(name -> HostFinding.notChecked("tables", describeUndeclared(name)))
+                .toList();
+    }
+
+    private String describeUndeclared(String name) {
+        return owner.getName()
+                + " uses the table '"
+                + name
+                + "' without declaring it, so its rows are not checked when a replica opens. A"
+                + " release that renames it would read it as empty, and one that cannot read its"
+                + " rows would halt every replica. Return the table from declaredTables()";
     }
 }

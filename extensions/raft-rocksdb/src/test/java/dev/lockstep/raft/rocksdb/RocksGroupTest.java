@@ -12,7 +12,9 @@ import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.TypedClient;
 import dev.lockstep.raft.spi.Directories;
 import dev.lockstep.raft.spi.ScheduledCommand;
+import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.storage.tools.Replay;
+import dev.lockstep.raft.testkit.StateMachineFixture;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,6 +24,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -178,6 +181,41 @@ class RocksGroupTest {
                             assertThat(finding.code()).isEqualTo("STORE_CORRUPT");
                             assertThat(finding.message()).contains("checksum mismatch");
                         });
+    }
+
+    private static final class Elsewhere {
+        static final Table<String, Long> HITS = Table.of("hits", Table.STRING, Table.LONG);
+    }
+
+    private StateMachine hits(boolean isDeclared) {
+        return new RocksStateMachine<>(CODECS, root.resolve(UUID.randomUUID().toString())) {
+            @Override
+            protected List<Table<?, ?>> declaredTables() {
+                return isDeclared ? List.of(Elsewhere.HITS) : super.declaredTables();
+            }
+
+            @Override
+            protected Long apply(String page, Transaction tx) {
+                tx.put(Elsewhere.HITS, page, 1L);
+                return 1L;
+            }
+
+            @Override
+            protected Long read(String page, ReadView view) {
+                return view.getOrDefault(Elsewhere.HITS, page, 0L);
+            }
+        };
+    }
+
+    @Test
+    void testkitFailsOnAnUndeclaredTableUntilItIsDeclared() {
+        try (var fixture = StateMachineFixture.of(() -> hits(false), CODECS)) {
+            assertThatThrownBy(() -> fixture.read("a")).hasMessageContaining("declaredTables()");
+            assertThatThrownBy(() -> fixture.apply("a")).hasMessageContaining("'hits'");
+        }
+        try (var fixture = StateMachineFixture.of(() -> hits(true), CODECS)) {
+            assertThat(fixture.apply("a")).isOne();
+        }
     }
 
     private long replay(Path source) throws IOException {

@@ -509,6 +509,7 @@ public final class RaftCluster implements AutoCloseable {
             deferredFailures.add(complaint);
         }
         hosts.forEach((node, host) -> deferredFailures.addStopped(node, host));
+        groups().forEach(group -> group.undeclaredTables().forEach(deferredFailures::add));
         return deferredFailures.all();
     }
 

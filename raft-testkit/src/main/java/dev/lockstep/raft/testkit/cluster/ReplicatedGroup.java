@@ -16,6 +16,7 @@ import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.diagnosis.Finding;
 import dev.lockstep.raft.testkit.diagnosis.StateComparison;
 import dev.lockstep.raft.testkit.diagnosis.Subject;
+import dev.lockstep.raft.testkit.machine.UndeclaredTables;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -73,6 +74,13 @@ public final class ReplicatedGroup<M extends StateMachine> {
 
     void ended(NodeId node) {
         replicas.remove(node);
+    }
+
+    /** Describes the tables that the running replicas have used without declaring them. */
+    List<String> undeclaredTables() {
+        return replicas.values().stream()
+                .flatMap(replica -> UndeclaredTables.of(replica.machine).stream())
+                .toList();
     }
 
     /**

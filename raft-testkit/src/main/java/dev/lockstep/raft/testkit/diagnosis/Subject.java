@@ -6,6 +6,7 @@ import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.machine.Faithfulness;
 import dev.lockstep.raft.testkit.machine.OwnedMachines;
+import dev.lockstep.raft.testkit.machine.UndeclaredTables;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -95,6 +96,7 @@ public final class Subject implements AutoCloseable {
                                                 deadline));
                     }
                 });
+        UndeclaredTables.requireNone(fresh.machine());
         // The spot checks need about twenty instances, too many if each opens a database.
         if (fresh.machine() instanceof DurableStateMachine) {
             return;

@@ -10,6 +10,7 @@ import dev.lockstep.raft.testkit.diagnosis.Output;
 import dev.lockstep.raft.testkit.diagnosis.Values;
 import dev.lockstep.raft.testkit.machine.Faithfulness;
 import dev.lockstep.raft.testkit.machine.OwnedMachines;
+import dev.lockstep.raft.testkit.machine.UndeclaredTables;
 import dev.lockstep.raft.testkit.upgrade.Recording.Call;
 import java.util.List;
 import java.util.Optional;
@@ -65,6 +66,7 @@ record Verification(
                             + " replicas would diverge"
                             + found.get());
         }
+        UndeclaredTables.requireNone(replayed.machine());
         if (!replayed.isDurable()) {
             Faithfulness.require(replayed.machine());
         }
