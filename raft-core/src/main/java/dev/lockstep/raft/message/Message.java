@@ -15,7 +15,6 @@ public sealed interface Message
                 RequestReadIndex,
                 ReadIndexReply,
                 ForwardProposal,
-                ForwardRead,
                 ProposalReply,
                 RequestChange,
                 CountCopies,

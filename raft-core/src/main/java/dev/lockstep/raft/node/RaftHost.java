@@ -304,8 +304,8 @@ public final class RaftHost extends HostOperations implements AutoCloseable {
      * callbacks or state machines, where waiting would deadlock. Further calls wait for the same
      * shutdown.
      *
-     * @param timeout the maximum wait; half of it is allowed for leadership transfers and accepted
-     *     requests
+     * @param timeout the maximum wait; half of it is allowed for leadership transfers, accepted
+     *     requests and the hashes of the last writes
      * @throws IOException if the log cannot be closed or the timeout expires. On a timeout, the
      *     message gives the blocked thread and its stack, and says whether the directory was
      *     released. Shutdown finishes when that thread resumes

@@ -103,11 +103,10 @@ final class HostShutdown {
                 open.stream().collect(Collectors.partitioningBy(HostShutdown::leads));
         Queue<GroupHandle> waiting = new ConcurrentLinkedQueue<>(byLead.get(true));
         waiting.addAll(byLead.get(false));
+        long deadlineNanos = coreLoop.clock().nanoTime() + timeout.toNanos();
         EventLoop.Cancellation unusedEnd =
                 coreLoop.loop()
-                        .at(
-                                coreLoop.clock().nanoTime() + timeout.toNanos(),
-                                () -> open.forEach(group -> group.lifecycle().stop()));
+                        .at(deadlineNanos, () -> open.forEach(group -> group.lifecycle().stop()));
         CompletableFuture<?>[] stopped =
                 open.stream()
                         .map(group -> group.lifecycle().stopped())
@@ -117,7 +116,7 @@ final class HostShutdown {
                         .thenRunAsync(this::runSteps, loop::execute)
                         .whenComplete(failStop::stageEnded);
         for (int i = 0; i < MAX_CONCURRENT_CLOSES; i++) {
-            closeNext(waiting, coreLoop);
+            closeNext(waiting, coreLoop, deadlineNanos);
         }
     }
 
@@ -130,14 +129,18 @@ final class HostShutdown {
         return group.view().roleView().role() == Role.LEADER;
     }
 
-    private static void closeNext(Queue<GroupHandle> waiting, CoreLoop coreLoop) {
+    private static void closeNext(
+            Queue<GroupHandle> waiting, CoreLoop coreLoop, long deadlineNanos) {
         GroupHandle next = waiting.poll();
         if (next != null) {
-            CompletableFuture<Void> unusedStop = next.lifecycle().close();
+            Duration left = Duration.ofNanos(deadlineNanos - coreLoop.clock().nanoTime());
+            CompletableFuture<Void> unusedStop = next.lifecycle().close(left);
             CompletableFuture<Void> unusedNext =
                     next.lifecycle()
                             .handedOver()
-                            .thenRunAsync(() -> closeNext(waiting, coreLoop), coreLoop::post);
+                            .thenRunAsync(
+                                    () -> closeNext(waiting, coreLoop, deadlineNanos),
+                                    coreLoop::post);
         }
     }
 

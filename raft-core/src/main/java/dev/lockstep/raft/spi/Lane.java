@@ -5,7 +5,6 @@ import dev.lockstep.raft.message.CheckCommands;
 import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.ForwardProposal;
-import dev.lockstep.raft.message.ForwardRead;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.SnapshotChunk;
@@ -32,7 +31,6 @@ public enum Lane {
     public static Lane of(Message message) {
         if (message instanceof AppendEntries
                 || message instanceof ForwardProposal
-                || message instanceof ForwardRead
                 || message instanceof ProposalReply
                 || message instanceof CheckCommands
                 || message instanceof EntryCopy) {

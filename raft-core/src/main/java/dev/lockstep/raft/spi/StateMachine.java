@@ -130,10 +130,11 @@ public interface StateMachine {
 
     /**
      * Returns a hash of the state for divergence detection, or an empty value (the default) if
-     * there is none. Called on the apply thread when a replica opens, and every {@code
-     * compareStateEvery} entries. A replica whose hash differs from a majority's halts, so a
-     * release that computes the hash differently must raise {@link #stateHashVersion}. An exception
-     * halts the replica at those entries. While a replica opens or joins, it is only logged.
+     * there is none. Called on the apply thread when a replica opens or closes, soon after a write
+     * unless it is slow, and every {@code compareStateEvery} entries. A replica whose hash differs
+     * from a majority's halts, so a release that computes the hash differently must raise {@link
+     * #stateHashVersion}. An exception halts the replica at those entries. At other times, it is
+     * only logged.
      *
      * <p>Replicas that have applied the same commands must return the same hash. It must not depend
      * on hash table iteration order, object identity, or anything else that varies between

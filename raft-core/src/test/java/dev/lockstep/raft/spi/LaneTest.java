@@ -8,7 +8,6 @@ import dev.lockstep.raft.message.CheckCommands;
 import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.ForwardProposal;
-import dev.lockstep.raft.message.ForwardRead;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ProposalReply;
@@ -35,7 +34,6 @@ class LaneTest {
                     new ProposalReply(1, 1, ProposalReply.Outcome.DONE, 1, Payload.EMPTY),
                     new EntryCopy(ENTRY),
                     new CheckCommands(1, List.of(Payload.EMPTY)),
-                    new ForwardRead(1, 1, Payload.EMPTY),
                     SnapshotChunk.NONE,
                     new CompressedChunk(
                             new SnapshotId(ENTRY.position(), 9, 0), 0, 9, Payload.of("zlib")));

@@ -191,6 +191,7 @@ class DurableFaultTest {
 
     /** Replaces the victim's disk with a copy that lacks a write that it acknowledged. */
     private void revertVictim() throws IOException {
+        time.runFor(2 * SECOND); // for the comparisons by time
         victim.losePower();
         Map<String, ByteBuffer> copy = new TreeMap<>();
         Disk disk = victim.disk.mount();

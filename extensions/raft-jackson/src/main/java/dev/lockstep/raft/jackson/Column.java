@@ -1,5 +1,7 @@
 package dev.lockstep.raft.jackson;
 
+import java.util.List;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** One part of a state's hash: all values at one path of stored names. See {@link Columns}. */
@@ -29,6 +31,17 @@ final class Column {
 
     /** Identifies the column in every release. */
     long key;
+
+    /** The key that it would have if no set or map on its path were sorted. */
+    long plainKey;
+
+    /** Further keys under which its hash is reported. */
+    List<Long> otherKeys = List.of();
+
+    /**
+     * For a set or map, the key that it has under each name of an {@link Order}; otherwise null.
+     */
+    @Nullable ToLongFunction<Order> keyWith;
 
     /** Null if values are hashed whole. A record or sealed interface has one step per part. */
     Step @Nullable [] steps;

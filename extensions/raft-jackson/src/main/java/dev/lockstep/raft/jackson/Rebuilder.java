@@ -25,7 +25,10 @@ final class Rebuilder {
     private static final int MIN_VIEW_SLOTS = 1024;
 
     private final Capture capture;
-    private final ArrayStore arrays;
+
+    /** Null if the capture has only the hashes of arrays. */
+    private final @Nullable ArrayStore arrays;
+
     private final ObjIntConsumer<Layout> copiedArrays;
     private final boolean views;
 
@@ -40,13 +43,18 @@ final class Rebuilder {
 
     private Rebuilder(
             Capture capture,
-            ArrayStore arrays,
+            @Nullable ArrayStore arrays,
             ObjIntConsumer<Layout> copiedArrays,
             boolean views) {
         this.capture = capture;
         this.arrays = arrays;
         this.copiedArrays = copiedArrays;
         this.views = views;
+    }
+
+    /** Returns a rebuilder for the capture of a hash. Its arrays have only their lengths. */
+    static Rebuilder withoutArrays(Capture capture) {
+        return new Rebuilder(capture, null, (_, _) -> {}, true);
     }
 
     /** Passes the records that can hold arrays through their constructors. */
@@ -67,8 +75,12 @@ final class Rebuilder {
                 case RECORD -> record(layout, value, slot);
                 case OPTIONAL -> Optional.ofNullable(at(layout.parts[0], slot + 1));
                 case SEQUENCE, SET, MAP -> collection(layout, capture.resolve(slot));
-                case COPIED, SCALAR, SEALED ->
-                        capture.value(slot + 1) instanceof byte[] copy ? copy.clone() : value;
+                case COPIED, SCALAR, SEALED -> {
+                    if (arrays == null) {
+                        yield new byte[((byte[]) value).length];
+                    }
+                    yield capture.value(slot + 1) instanceof byte[] copy ? copy.clone() : value;
+                }
             };
         } catch (RuntimeException e) {
             throw StatePath.failure(capture, slot, e);
@@ -91,8 +103,8 @@ final class Rebuilder {
             return original;
         }
         try {
-            return layout.holdsArrays
-                    ? arrayHolder(layout, original, slot, values)
+            return layout.holdsArrays && arrays != null
+                    ? arrayHolder(arrays, layout, original, slot, values)
                     : ((RecordShape) layout.shape).create(values);
         } catch (IllegalArgumentException e) {
             if (!views) {
@@ -107,7 +119,11 @@ final class Rebuilder {
     /** Gives the constructor the captured contents, and returns a record without them if it can. */
     @SuppressWarnings("ReferenceEquality") // a copy is recognized by its identity
     private Object arrayHolder(
-            Layout layout, Object original, int slot, @Nullable Object[] values) {
+            ArrayStore arrays,
+            Layout layout,
+            Object original,
+            int slot,
+            @Nullable Object[] values) {
         @Nullable Object[] loaded = values.clone();
         int[] arraySlots = new int[values.length];
         boolean onlyArrays = true;

@@ -28,7 +28,10 @@ final class StateDigest {
     /** Increase this with any change to the hash of any value. */
     static final long VERSION = 1;
 
-    private static final long NULL = 0x6a09e667f3bcc908L;
+    static final long NULL = 0x6a09e667f3bcc908L;
+
+    private static final long TRUE = ofText("true");
+    private static final long FALSE = ofText("false");
 
     /** The slot of a value that cannot change, and so is read directly. */
     static final int CONSTANT = -1;
@@ -40,7 +43,7 @@ final class StateDigest {
 
     private final Capture capture;
 
-    /** The hashes of each layout's names. */
+    /** The hashes of each layout's names, or of an enum's constants. */
     private final long[][] names;
 
     /** The hashes of each layout's large values, in case the state shares them. */
@@ -52,9 +55,16 @@ final class StateDigest {
         this.capture = capture;
         this.names = new long[layouts.size()][];
         for (Layout layout : layouts) {
-            names[layout.id] = Stream.of(layout.names).mapToLong(StateDigest::ofText).toArray();
+            names[layout.id] = namesOf(layout).mapToLong(StateDigest::ofText).toArray();
             remembered.add(new IdentityHashMap<>(1));
         }
+    }
+
+    private static Stream<String> namesOf(Layout layout) {
+        if (layout.shape instanceof ScalarShape<?> scalar && scalar.constants() != null) {
+            return Stream.of(scalar.type().getEnumConstants()).map(scalar::text);
+        }
+        return Stream.of(layout.names);
     }
 
     static long of(List<Layout> layouts, Capture capture) {
@@ -127,7 +137,7 @@ final class StateDigest {
         long before = work;
         long hash =
                 switch (layout.kind) {
-                    case SCALAR -> ofLeaf(layout.shape, value);
+                    case SCALAR -> ofLeaf(layout, value);
                     case COPIED -> (Long) capture.original(slot + 1);
                     case RECORD -> ofRecord(layout, value, slot);
                     case SEALED -> {
@@ -208,7 +218,7 @@ final class StateDigest {
         return hash;
     }
 
-    private static long withItem(Layout collection, long hash, long item) {
+    static long withItem(Layout collection, long hash, long item) {
         boolean unordered = isUnordered(collection);
         return unordered ? hash + combine(0, item) : combine(hash, item);
     }
@@ -218,11 +228,15 @@ final class StateDigest {
     }
 
     /** Hashes the stored text, or for common types the numbers that determine it. */
-    private long ofLeaf(Shape shape, Object declared) {
-        ScalarShape<?> scalar = (ScalarShape<?>) shape;
+    private long ofLeaf(Layout layout, Object declared) {
+        ScalarShape<?> scalar = (ScalarShape<?>) layout.shape;
         Object value = scalar.unboxed(declared);
         if (value instanceof Long || value instanceof Integer) {
             return ((Number) value).longValue();
+        } else if (value instanceof Boolean flag && scalar.isBuiltIn()) {
+            return flag ? TRUE : FALSE;
+        } else if (value instanceof Enum<?> constant && names[layout.id].length > 0) {
+            return names[layout.id][constant.ordinal()];
         } else if (value instanceof Instant instant) {
             return combine(instant.getEpochSecond(), instant.getNano());
         } else if (value instanceof UUID id) {

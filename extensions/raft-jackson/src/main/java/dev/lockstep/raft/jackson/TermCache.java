@@ -18,7 +18,7 @@ final class TermCache {
     private static final int ENTRY_BYTES = 96;
 
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    record Terms(int[] columns, long[] hashes, long work) {}
+    record Terms(int[] columns, long[] hashes, long whole, long work) {}
 
     private final List<IdentityHashMap<Object, Terms>> byColumn = new ArrayList<>();
     private long minWork = StateDigest.MIN_REMEMBERED_WORK;

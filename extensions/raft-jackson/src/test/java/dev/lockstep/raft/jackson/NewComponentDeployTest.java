@@ -18,9 +18,14 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -351,7 +356,138 @@ class NewComponentDeployTest {
             }
         }
         startWithStaggeredSnapshots();
+        deploy("n1", new Migrating()); // no sale in its snapshot needs the migration
+        assertThat(notReady("n1").toString()).contains("take a snapshot and deploy again");
+
+        deploy("n1", old());
+        on("n1").snapshot().join();
         assertPasses(Migrating::new);
+    }
+
+    @Test
+    void stopsAlthoughRestoreIsOverridden() {
+        startWithStaggeredSnapshots();
+        deploy(
+                "n1",
+                new Release<>(
+                        Next.class,
+                        new Next(List.of(), 0),
+                        (state, seat) -> sell(state, seat, true)) {
+                    @Override
+                    public void restore(DataInputStream in) throws IOException {
+                        super.restore(in);
+                        setState(new Next(state().sales(), state().last()));
+                    }
+                });
+        assertThat(notReady("n1").toString()).contains("added Sale.soldAt");
+    }
+
+    @Test
+    void namesOnlyTheComponentThatIsNew() {
+        start(NewComponentDeployTest::old);
+        deploy("n1", dating());
+        assertThat(notReady("n1").toString())
+                .contains("has added Sale.soldAt:")
+                .doesNotContain("Sale.seat", "Next.sales");
+    }
+
+    @SuppressWarnings("ArrayRecordComponent") // an array is the subject
+    record Owned(long seat, List<String> tags, byte[] scan, Optional<String> owner) {
+        Owned {
+            if (tags.isEmpty()) {
+                throw new IllegalArgumentException("no tag");
+            }
+            owner = owner.or(() -> Optional.of("nobody"));
+        }
+    }
+
+    @SuppressWarnings("ArrayRecordComponent") // an array is the subject
+    record Tagged(long seat, List<String> tags, byte[] scan) {}
+
+    record WithOwners(List<Owned> sales) {}
+
+    record WithTags(List<Tagged> sales) {}
+
+    private static StateMachine owning(LongFunction<Optional<String>> owner) {
+        return new Release<>(
+                WithOwners.class,
+                new WithOwners(List.of()),
+                (state, seat) ->
+                        adding(
+                                state,
+                                state.sales(),
+                                new Owned(
+                                        seat,
+                                        new ArrayList<>(List.of("a")),
+                                        new byte[2],
+                                        owner.apply(seat))));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void defaultBesideACollectionPassesUnlessAnOldCommandReplacesIt(boolean isConstant) {
+        start(
+                () ->
+                        new Release<>(
+                                WithTags.class,
+                                new WithTags(List.of()),
+                                (state, seat) ->
+                                        adding(
+                                                state,
+                                                state.sales(),
+                                                new Tagged(seat, List.of("a"), new byte[2]))));
+        for (String node : isConstant ? replicas : List.of("n1")) {
+            deploy(
+                    node,
+                    owning(seat -> isConstant || seat > 1 ? Optional.empty() : Optional.of("me")));
+            assertThat(notReady(node)).hasSize(isConstant ? 0 : 1);
+        }
+    }
+
+    record Plain(Map<Long, Long> sales) {}
+
+    record Sorted(TreeMap<Long, Long> sales) {}
+
+    record Linked(LinkedHashMap<Long, Long> sales) {}
+
+    private static <S> StateMachine mapping(
+            Class<S> type, S initial, Function<S, Map<Long, Long>> sales, long price) {
+        return new Release<>(
+                type,
+                initial,
+                (state, seat) -> {
+                    sales.apply(state).put(-seat, price);
+                    return state;
+                });
+    }
+
+    private static StateMachine plain() {
+        return mapping(Plain.class, new Plain(Map.of()), Plain::sales, 1);
+    }
+
+    @Test
+    void sortingAMapIsSafeInBothDirections() {
+        start(NewComponentDeployTest::plain);
+        assertPasses(() -> mapping(Sorted.class, new Sorted(new TreeMap<>()), Sorted::sales, 1));
+        assertPasses(NewComponentDeployTest::plain);
+    }
+
+    @Test
+    void valuesOfAMapThatBecomesSortedAreStillCompared() {
+        start(NewComponentDeployTest::plain);
+        on("n1").snapshot().join();
+        sell(2);
+        deploy("n1", mapping(Sorted.class, new Sorted(new TreeMap<>()), Sorted::sales, 2));
+        assertThat(notReady("n1")).isNotEmpty();
+    }
+
+    @Test
+    void changeOfOrderIsNamed() {
+        start(NewComponentDeployTest::plain);
+        deploy("n1", mapping(Linked.class, new Linked(new LinkedHashMap<>()), Linked::sales, 1));
+        assertThat(notReady("n1").toString())
+                .contains("changed the order of Linked.sales")
+                .doesNotContain("added");
     }
 
     @ParameterizedTest

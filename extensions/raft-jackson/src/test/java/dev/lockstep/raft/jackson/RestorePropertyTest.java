@@ -83,7 +83,10 @@ class RestorePropertyTest {
     }
 
     private static Map<Long, Long> parts(Replica<Object> replica) {
-        return ((InParts) replica.stateHasher().capture()).parts();
+        InParts capture = (InParts) replica.stateHasher().capture();
+        Map<Long, Long> parts = capture.parts();
+        assertThat(capture.getAsLong()).isEqualTo(replica.stateHasher().capture().getAsLong());
+        return parts;
     }
 
     private static void assertAlike(Replica<Object> a, Replica<Object> b, boolean withAdded) {

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.jackson;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.lockstep.raft.runtime.hash.InParts;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
@@ -39,7 +41,12 @@ class StateHolder<S> extends JsonStateMachine<S, String, String, String> {
     }
 
     Map<Long, Long> parts() {
-        return ((InParts) stateHasher().capture()).parts();
+        InParts capture = (InParts) stateHasher().capture();
+        Map<Long, Long> parts = capture.parts();
+        assertThat(capture.getAsLong())
+                .as("the hash from the pass for the parts")
+                .isEqualTo(hash());
+        return parts;
     }
 
     String json() throws IOException {

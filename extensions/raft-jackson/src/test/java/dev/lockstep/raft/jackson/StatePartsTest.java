@@ -145,7 +145,7 @@ class StatePartsTest {
         record Named(Map<String, Login> v) {}
         Plain numbered = new Plain(Map.of(1L, new Login(1)));
         Named named = new Named(Map.of("1", new Login(1)));
-        assertThat(common(numbered, named)).as("the root and the size").isEqualTo(2);
+        assertThat(common(numbered, named)).as("the root, and the size by three keys").isEqualTo(4);
         assertThat(differing(numbered, named)).isZero();
     }
 
@@ -293,8 +293,13 @@ class StatePartsTest {
     /** Releases compare the parts whose keys they share, so a new hash needs a new key. */
     @Test
     void partsAreTheSameInEveryRelease() {
-        Map<Long, Long> all = new HashMap<>(parts(sales()));
-        all.putAll(parts(users()));
+        Map<Long, Long> all = new HashMap<>();
+        for (Record state : List.of(sales(), users())) {
+            Map<Long, Long> parts = parts(state);
+            Shape shape = new JsonFormat<>(state.getClass(), Purpose.STATE).shape();
+            Columns.of(Layout.allOf(shape).getFirst())
+                    .forEach(each -> all.put(each.key, parts.get(each.key)));
+        }
         long sum = all.entrySet().stream().mapToLong(e -> e.getKey() * (e.getValue() + 1)).sum();
         assertThat(sum).isEqualTo(361625320184441398L);
         assertThat(parts(new Login(2)))

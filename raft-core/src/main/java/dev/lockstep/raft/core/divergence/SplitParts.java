@@ -23,8 +23,9 @@ public final class SplitParts {
     static boolean willDiffer(StateHash own, StateHash other) {
         Map<Long, Long> ours = own.parts();
         Map<Long, Long> theirs = other.parts();
-        return ours.keySet().stream()
-                .filter(key -> ours.containsKey(key ^ MARK) && !theirs.containsKey(key))
-                .anyMatch(key -> theirs.containsKey(ours.get(key ^ MARK)));
+        return own.scheme() != other.scheme()
+                && ours.keySet().stream()
+                        .filter(key -> ours.containsKey(key ^ MARK) && !theirs.containsKey(key))
+                        .anyMatch(key -> theirs.containsKey(ours.get(key ^ MARK)));
     }
 }

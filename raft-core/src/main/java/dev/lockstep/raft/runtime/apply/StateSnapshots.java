@@ -27,6 +27,12 @@ import org.jspecify.annotations.Nullable;
  * apply queue, between two batches. Thread-safe.
  */
 public final class StateSnapshots {
+    /** A shorter replay is not worth a snapshot. It is the default deadline of a call. */
+    private static final long MIN_REPLAY_NANOS = 10_000_000_000L;
+
+    /** Keeps the snapshots that shorten a replay to 5% of the time that commands take. */
+    private static final int REPLAY_FACTOR = 20;
+
     private final GroupId group;
     private final StateMachine machine;
     private final SnapshotStrategy strategy;
@@ -36,6 +42,14 @@ public final class StateSnapshots {
     private final Clock clock;
     private final Applier applier;
     private boolean syncFailed;
+
+    /** The total cost of commands that makes a snapshot due. */
+    private volatile long dueNanos;
+
+    /** How long the latest snapshot or restore took. */
+    private volatile long costNanos;
+
+    private volatile long capturedNanos;
 
     StateSnapshots(
             GroupId group,
@@ -54,6 +68,26 @@ public final class StateSnapshots {
         this.events = events;
         this.clock = clock;
         this.applier = applier;
+        restartReplayTime();
+    }
+
+    /** Returns true once, when a replay would take much longer than a snapshot or a restore. */
+    public boolean takeSlowReplay() {
+        boolean isSlow = durable == null && queue.load().spentNanos() > dueNanos;
+        if (isSlow) {
+            restartReplayTime();
+        }
+        return isSlow;
+    }
+
+    private void restartReplayTime() {
+        dueNanos =
+                queue.load().spentNanos() + Math.max(MIN_REPLAY_NANOS, REPLAY_FACTOR * costNanos);
+    }
+
+    private void measure(long startNanos) {
+        costNanos = clock.nanoTime() - startNanos;
+        restartReplayTime();
     }
 
     /**
@@ -148,7 +182,9 @@ public final class StateSnapshots {
     private void captureNow(
             boolean byReference, Consumer<CapturedState> then, Consumer<Throwable> failed) {
         ApplyLoad load = queue.load();
-        load.longStepStarted(clock.nanoTime());
+        capturedNanos = clock.nanoTime();
+        dueNanos = Long.MAX_VALUE; // until it is known what this snapshot costs
+        load.longStepStarted(capturedNanos);
         load.capturing(true);
         CapturedState captured;
         try {
@@ -236,6 +272,7 @@ public final class StateSnapshots {
                     StoreReport unused = store.report();
                 }
                 applier.restored(meta.position().index());
+                measure(startNanos);
                 then.run();
             } else {
                 stop(fault);
@@ -290,11 +327,13 @@ public final class StateSnapshots {
 
     /** Looks for corruption after a snapshot has failed. */
     public void failed() {
+        measure(capturedNanos);
         applier.readFailed();
     }
 
     /** Records that a durable snapshot holds the sessions up to the given index. */
     public void snapshotIsDurable(long index) {
+        measure(capturedNanos);
         if (durable != null) {
             queue.execute(() -> durable.snapshotIsDurable(index));
         }

@@ -40,6 +40,7 @@ public final class RecordedHash {
     private @Nullable StateHash earlier;
 
     private boolean isBeingChecked;
+    private long index;
 
     /** Reads the record. Called on the log thread. */
     public RecordedHash(LogStore store, GroupId group, EventLoop writer) {
@@ -47,6 +48,12 @@ public final class RecordedHash {
         this.group = group;
         this.writer = writer;
         this.earlier = decode(store.recordedHash(group).asByteBuffer().asLongBuffer());
+        this.index = earlier == null ? 0 : earlier.index();
+    }
+
+    /** Returns the index of the latest record, or 0. */
+    long index() {
+        return index;
     }
 
     @Nullable StateHash earlier() {
@@ -58,8 +65,12 @@ public final class RecordedHash {
         return isBeingChecked && earlier != null;
     }
 
-    void isBeingChecked(boolean now) {
-        isBeingChecked = now;
+    void startCheck() {
+        isBeingChecked = true;
+    }
+
+    void skipCheck() {
+        earlier = null;
     }
 
     /** Compares a hash with that of the previous process, or returns null for another index. */
@@ -76,17 +87,24 @@ public final class RecordedHash {
     void forget() {
         if (earlier != null) {
             earlier = null;
+            index = 0;
             write(Payload.EMPTY);
         }
     }
 
     void record(StateHash hash) {
+        index = hash.index();
         ByteBuffer bytes =
                 ByteBuffer.allocate((HEADER_NUMBERS + 2 * hash.parts().size()) * Long.BYTES);
         bytes.putLong(VERSION).putLong(hash.index()).putLong(hash.log()).putLong(hash.scheme());
         bytes.putLong(StateHash.Part.MACHINE.of(hash));
         hash.parts().forEach((key, part) -> bytes.putLong(key).putLong(part));
         write(Payload.wrap(bytes.array()));
+    }
+
+    /** Runs an action on another thread, once the records so far are written. */
+    void afterWrites(Runnable then) {
+        writer.execute(then);
     }
 
     private void write(Payload record) {

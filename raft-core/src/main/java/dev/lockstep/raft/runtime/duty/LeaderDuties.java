@@ -5,7 +5,6 @@ import dev.lockstep.raft.core.autopilot.AutopilotPolicy;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.apply.Applier;
-import dev.lockstep.raft.runtime.apply.StateHashing;
 import dev.lockstep.raft.runtime.monitor.StatusPublisher;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,10 +46,7 @@ public final class LeaderDuties {
         all.add(new CommandScheduler(leader, applier, term));
         all.add(new SessionExpiry(leader, applier));
         all.add(new SessionQuota(leader, applier.sessionMemory()));
-        StateHashing hashing = applier.hashing();
-        if (hashing != null) {
-            all.add(new ComparisonSchedule(leader, hashing));
-        }
+        all.add(new ComparisonSchedule(leader, applier));
         if (autopilot != null) {
             all.add(new Autopilot(leader, autopilot, publisher));
         }

@@ -19,6 +19,7 @@ import dev.lockstep.raft.runtime.turn.GroupTurn;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ReadLevel;
+import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Objects;
 import java.util.Set;
@@ -90,6 +91,7 @@ public final class GroupLifecycle {
         final CompletableFuture<Void> stopped = new CompletableFuture<>();
         final CompletableFuture<Void> handedOver = new CompletableFuture<>();
         final CompletableFuture<Void> idle = new CompletableFuture<>();
+        volatile long hashDeadlineNanos;
     }
 
     private volatile boolean isStopped;
@@ -214,10 +216,12 @@ public final class GroupLifecycle {
      * have completed. A leader first spends up to two election timeouts transferring leadership, so
      * that the group need not wait for an election. Thread-safe.
      *
+     * @param hashTime the time from now within which the replica may hash its last commands
      * @return {@link #stopped()}
      */
-    public CompletableFuture<Void> close() {
+    public CompletableFuture<Void> close(Duration hashTime) {
         if (context.startClosing()) {
+            stages().hashDeadlineNanos = loop.clock().nanoTime() + hashTime.toNanos();
             if (context.refusal() == null) {
                 context.refuseRequests(closedHere());
             }
@@ -225,7 +229,7 @@ public final class GroupLifecycle {
                     () -> {
                         if (replica != null) {
                             replica.core().controls().readiness().closing();
-                            replica.reads().comparison.fail(closedHere());
+                            replica.reads().comparison.gate.fail(closedHere());
                         }
                         if (replica != null && replica.leads()) {
                             transferLeadership(
@@ -465,6 +469,9 @@ public final class GroupLifecycle {
                         && loop.clock().nanoTime() - untilNanos < 0;
         if (waits) {
             loop.after(DRAIN_POLL_NANOS, () -> drain(untilNanos));
+        } else if (replica != null && loop.clock().nanoTime() - stages().hashDeadlineNanos < 0) {
+            replica.hashBeforeClose(stages().hashDeadlineNanos, this::stop);
+            turn.post(() -> handedOver().complete(null)); // after the stop, if there is no hash
         } else {
             stop();
         }

@@ -5,7 +5,6 @@ import dev.lockstep.raft.message.CheckCommands;
 import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.ForwardProposal;
-import dev.lockstep.raft.message.ForwardRead;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.SnapshotChunk;
@@ -70,8 +69,6 @@ public final class InboundLimiter {
             bytes += chunk.bytes().size();
         } else if (message instanceof ForwardProposal forward) {
             bytes += forward.payload().size();
-        } else if (message instanceof ForwardRead read) {
-            bytes += read.query().size();
         } else if (message instanceof ProposalReply reply) {
             bytes += reply.result().size();
         } else if (message instanceof CheckCommands check) {

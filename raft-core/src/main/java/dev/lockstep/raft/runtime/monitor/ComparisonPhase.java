@@ -43,7 +43,7 @@ public enum ComparisonPhase {
     public boolean mayPrecede(ComparisonPhase next) {
         return switch (this) {
             case OPENED, REPLAYING -> next != UNCOMPARED; // only a verdict says that
-            case CHECKING -> next != UNCOMPARED && next != OPENED;
+            case CHECKING -> next != UNCOMPARED && next != LEADING;
             case COMPARING -> next != REPLAYING && next != OPENED;
             case LEADING -> true;
             case UNCOMPARED -> next.standing != Standing.PENDING;

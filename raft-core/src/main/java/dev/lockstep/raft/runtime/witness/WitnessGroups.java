@@ -13,6 +13,7 @@ import dev.lockstep.raft.runtime.opening.NewGroups;
 import dev.lockstep.raft.runtime.turn.CoreLoop;
 import dev.lockstep.raft.runtime.turn.GroupTurn;
 import dev.lockstep.raft.spi.Envelope;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -162,7 +163,7 @@ public final class WitnessGroups {
         Set<NodeId> hosts = lacking.get(group);
         if (hosts != null && hosts.add(lacks) && hosts.containsAll(fullHosts(group))) {
             LOG.info("Closing group {} until one of {} opens it again", group.group(), hosts);
-            CompletableFuture<Void> unused = group.lifecycle().close();
+            CompletableFuture<Void> unused = group.lifecycle().close(Duration.ZERO);
         }
     }
 

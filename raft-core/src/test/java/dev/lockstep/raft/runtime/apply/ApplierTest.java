@@ -114,6 +114,7 @@ class ApplierTest {
                         new EventMemory(new MemoryBudget(1L << 30)),
                         (task, nanos) -> {}),
                 new ApplierCallbacks(applied::add, failed, hashes::add),
+                HashBudget.ofHost(),
                 clock,
                 RaftMetrics.NONE);
     }

@@ -142,6 +142,7 @@ class DurableApplierTest {
                                 new EventMemory(new MemoryBudget(1L << 30)),
                                 (task, nanos) -> {}),
                         new ApplierCallbacks(index -> {}, faults::add, hashes::add),
+                        HashBudget.ofHost(),
                         Clock.SYSTEM,
                         RaftMetrics.NONE)
                 .batch(log, waiting)

@@ -56,6 +56,7 @@ import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -285,7 +286,7 @@ class GroupOpenerTest {
         }
         assertThat(group.view().roleView().role()).isEqualTo(Role.LEADER);
         thrownByEffect = new AssertionError("thrown by a test");
-        CompletableFuture<Void> end = group.lifecycle().close();
+        CompletableFuture<Void> end = group.lifecycle().close(Duration.ZERO);
         for (int i = 0; i < 10 && !end.isDone(); i++) {
             passTime();
         }

@@ -345,7 +345,7 @@ class PromotionSimulationTest {
         plainHashes = 0;
         cluster.kill("n1");
         pass(30_000);
-        assertThat(plainHashes).isZero();
+        assertThat(plainHashes).as("one comparison by time, on three replicas").isEqualTo(3);
 
         for (int poll = 0; poll < 8 && waitOf(node) != null; poll++) {
             pass(500);

@@ -33,7 +33,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A replica answers only from a state that it can vouch for, and a correct service is served. */
 class VouchedAnswersTest {
     private static final Duration SLOW = Duration.ofSeconds(10);
-    private static final Payload THROW = Payload.of("throw");
 
     private RaftCluster cluster;
     private ReplicatedGroup<Till> group;
@@ -41,6 +40,11 @@ class VouchedAnswersTest {
     private Duration hashCost = Duration.ZERO;
     private long total;
     private boolean isRepaired;
+    private boolean isSnapshotEndless;
+    private int queries;
+    private int hashes;
+    private int copies;
+    private int mostCopies;
 
     // The release that the next replica runs.
     private long step = 1;
@@ -61,16 +65,20 @@ class VouchedAnswersTest {
 
         @Override
         public Payload query(Payload query) {
-            if (query.equals(THROW)) {
-                throw new IllegalArgumentException("no such query");
-            }
+            queries++;
             return Payload.of(sum);
         }
 
         @Override
         public SnapshotSource snapshot() {
             long copy = sum;
-            return out -> out.writeLong(copy);
+            return out -> {
+                while (isSnapshotEndless) {
+                    sleeper.accept(Duration.ofMillis(10));
+                    out.write(new byte[1 << 16]);
+                }
+                out.writeLong(copy);
+            };
         }
 
         @Override
@@ -91,6 +99,8 @@ class VouchedAnswersTest {
         @Override
         public LongSupplier capture() {
             long copy = sum;
+            hashes++;
+            mostCopies = Math.max(mostCopies, ++copies);
             return () -> {
                 if (fails && !isRepaired) {
                     throw new IllegalStateException("no hash");
@@ -98,6 +108,7 @@ class VouchedAnswersTest {
                 if (!hashCost.isZero()) {
                     sleeper.accept(hashCost);
                 }
+                copies--;
                 return copy;
             };
         }
@@ -184,19 +195,19 @@ class VouchedAnswersTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2})
-    void leaderAnswersForAHostThatAwaitsItsComparison(long newStep) {
+    void hostThatAwaitsItsComparisonForwardsWritesAndNoRead(long newStep) {
         start(3, 1);
-        hashCost = SLOW;
+        hashCost = SLOW.multipliedBy(2);
         step = newStep;
         String node = follower();
         restart(List.of(node));
         List<Long> events = new ArrayList<>();
         var unused = group.on(node).subscribe("sum", 0, batch -> events.add(batch.index()));
 
-        assertServes(node);
-        assertThat(read(node, ReadLevel.LOCAL)).isEqualTo(total);
-        assertThatThrownBy(() -> group.on(node).read(THROW).join())
-                .hasMessageContaining("no such query");
+        write(node);
+        CompletableFuture<Payload> early = group.on(node).read(Payload.EMPTY);
+        assertThatThrownBy(early::join).hasMessageContaining("wait for awaitReady()");
+        assertThat(queries).isZero();
         assertThat(isReady(node)).isFalse();
         assertThat(events).isEmpty();
 
@@ -213,20 +224,20 @@ class VouchedAnswersTest {
         step = newStep;
         String node = follower();
         restart(List.of(node));
-        assertServes(node);
+        write(node);
         cluster.pass(Duration.ofSeconds(1));
 
         group.onLeader().transferLeadership(NodeId.of(node)).join();
 
-        assertServes(node);
+        write(node);
         assertThat(group.on(node).status().role()).isEqualTo(Role.FOLLOWER);
     }
 
     @ParameterizedTest
     @CsvSource({"1, 1", "2, 2", "3, 3", "3, 4", "5, 5"})
-    void restartOfAllWithASlowHashFailsNoCall(int nodes, long seed) {
+    void restartOfAllTakesOnlyOneSlowHash(int nodes, long seed) {
         start(nodes, seed);
-        hashCost = SLOW;
+        hashCost = Duration.ofSeconds(6); // two would exceed the deadline of a call
         restart(cluster.nodes());
 
         for (int second = 0; second < 60; second++) {
@@ -275,21 +286,101 @@ class VouchedAnswersTest {
     }
 
     @Test
-    void slowHashesOfManyGroupsFailNoCall() {
+    void replaysOfManyGroupsTakeTurnsAndAreHashedOnce() {
         start(1, 1);
-        List<ReplicatedGroup<Till>> groups = new ArrayList<>();
-        for (int i = 0; i < 20; i++) {
+        List<ReplicatedGroup<Till>> groups = new ArrayList<>(List.of(group));
+        for (int i = 1; i < 30; i++) {
             groups.add(cluster.open("other" + i, Till::new));
             groups.get(i).onLeader().propose(Payload.EMPTY).join();
         }
         cluster.pass(Duration.ofSeconds(10));
-        hashCost = SLOW;
+        hashCost = Duration.ofMillis(10);
+        hashes = 0;
 
         restart(cluster.nodes());
 
-        for (ReplicatedGroup<Till> each : groups) {
-            assertThat(each.on("n1").propose(Payload.EMPTY).join().asLong()).isEqualTo(2);
-        }
+        groups.forEach(each -> each.on("n1").awaitReady().join());
+        assertThat(mostCopies).isEqualTo(8);
+        assertThat(hashes).isEqualTo(groups.size());
+    }
+
+    @Test
+    void hashOfAReplayIsNotReusedAfterACommand() {
+        start(3, 1);
+        cluster.stop("n1");
+        cluster.pass(Duration.ofSeconds(1));
+        write("n2");
+        List.of("n2", "n3").forEach(cluster::stop);
+
+        cluster.nodes().forEach(cluster::start);
+
+        cluster.nodes().forEach(this::assertServes);
+    }
+
+    @Test
+    void readWaitsForAComparisonThatEndsInTime() {
+        start(3, 1);
+        hashCost = Duration.ofSeconds(4);
+        String node = follower();
+        restart(List.of(node));
+
+        assertThat(read(node, ReadLevel.LINEARIZABLE)).isEqualTo(total);
+        assertThat(queries).isOne();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void slowCheckOfAChangedReplayLetsNoCallThrough(int nodes) {
+        start(nodes, 1);
+        hashCost = Duration.ofSeconds(6);
+        step = 2;
+        restart(cluster.nodes());
+
+        cluster.nodes().forEach(this::assertRefuses);
+        assertThat(queries).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 1", "1, 2", "3, 1", "3, 2"})
+    void lastWriteBeforeACloseIsChecked(int nodes, long newStep) {
+        cluster = RaftCluster.simulated(nodes, 1).allowResultChange();
+        group = cluster.open("g", Till::new);
+        write(group.leader());
+        step = newStep;
+
+        restart(cluster.nodes());
+
+        cluster.nodes().forEach(newStep == 1 ? this::assertServes : this::assertRefuses);
+    }
+
+    @Test
+    void snapshotInProgressGivesWayToTheHashOfAClose() {
+        start(1, 1);
+        isSnapshotEndless = true;
+        var unused = group.on("n1").snapshot();
+        cluster.pass(Duration.ofMillis(20));
+        write("n1");
+        step = 2;
+        long before = group.on("n1").logTimeMillis();
+
+        restart(cluster.nodes());
+
+        assertRefuses("n1");
+        assertThat(group.on("n1").logTimeMillis() - before).isLessThan(5_000);
+    }
+
+    @Test
+    void closeStartsNoHashThatItHasNoTimeFor() {
+        start(1, 1);
+        hashCost = Duration.ofSeconds(6);
+        write("n1");
+        cluster.pass(Duration.ofSeconds(10));
+        write("n1");
+        hashes = 0;
+
+        cluster.stop("n1");
+
+        assertThat(hashes).isZero();
     }
 
     @Test
@@ -317,7 +408,7 @@ class VouchedAnswersTest {
         String node = follower();
         String leader = group.leader();
         restart(List.of(node));
-        assertServes(node);
+        write(node);
         cluster.pass(Duration.ofMillis(200));
         cluster.kill(leader);
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftException;
+import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.spi.Command;
@@ -32,12 +33,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Admission by waiting time, with default options and in virtual time. */
+/**
+ * Admission by waiting time, with default options and in virtual time. Snapshots are taken only on
+ * request.
+ */
 class SlowStateMachineTest {
     private static final String DONE = "done";
     private static final String OVERLOADED = "Overloaded";
 
-    private final RaftCluster cluster = RaftCluster.simulated(3, 1);
+    private final RaftCluster cluster =
+            RaftCluster.simulated(3, 1)
+                    .options(RaftOptions.defaults().with().snapshotBytes(1 << 30).build());
     private final Consumer<Duration> sleep = cluster.sleeper();
     private final ReplicatedGroup<Counter> group = cluster.open("g", Counter::new);
     private final String leaderNode = group.leader();
