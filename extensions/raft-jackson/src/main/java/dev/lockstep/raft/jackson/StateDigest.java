@@ -233,7 +233,7 @@ final class StateDigest {
         Object value = scalar.unboxed(declared);
         if (value instanceof Long || value instanceof Integer) {
             return ((Number) value).longValue();
-        } else if (value instanceof Boolean flag && scalar.isBuiltIn()) {
+        } else if (value instanceof Boolean flag && scalar.syntax() == ScalarShape.Syntax.BOOLEAN) {
             return flag ? TRUE : FALSE;
         } else if (value instanceof Enum<?> constant && names[layout.id].length > 0) {
             return names[layout.id][constant.ordinal()];

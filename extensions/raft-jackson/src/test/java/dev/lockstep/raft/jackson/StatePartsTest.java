@@ -242,7 +242,12 @@ class StatePartsTest {
 
     @Test
     void deepestStateIsHashed() {
-        assertThat(differing(Tree.at("l".repeat(998), 1), Tree.at("l".repeat(998), 2))).isOne();
+        assertThat(differing(deepestParts(1), deepestParts(2))).isOne();
+    }
+
+    private static Map<Long, Long> deepestParts(int value) {
+        StateHolder<Tree> machine = StateHolder.of(Tree.at("l".repeat(998), value));
+        return ((InParts) machine.stateHasher().capture()).parts();
     }
 
     record Six(int a, int b, int c, int d, int e, int f) {}
