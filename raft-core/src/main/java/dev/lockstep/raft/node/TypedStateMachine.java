@@ -160,6 +160,22 @@ public abstract class TypedStateMachine<C, Q, R> implements PublishingStateMachi
                         next.dueMillis(), codecs.commands().encode(next.command()), next.backlog());
     }
 
+    /**
+     * Returns a command that the leader proposes once every member can decode it, or {@code null}
+     * (the default). The rules of {@link StateMachine#enablingPayload} apply.
+     *
+     * @since 0.12
+     */
+    protected @Nullable C enablingCommand() {
+        return null;
+    }
+
+    @Override
+    public final @Nullable Payload enablingPayload() {
+        C command = enablingCommand();
+        return command == null ? null : codecs.commands().encode(command);
+    }
+
     /** Evaluates a query without modifying the state. An exception fails only this read. */
     protected abstract R read(Q query);
 

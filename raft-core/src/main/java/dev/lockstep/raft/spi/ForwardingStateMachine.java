@@ -155,6 +155,11 @@ public abstract class ForwardingStateMachine implements StateMachine, LazyResult
     }
 
     @Override
+    public @Nullable Payload enablingPayload() {
+        return delegate.enablingPayload();
+    }
+
+    @Override
     public Payload query(Payload query) {
         return delegate.query(query);
     }

@@ -187,6 +187,20 @@ public interface StateMachine {
     }
 
     /**
+     * Returns a command that enables this release's new behavior, or {@code null} (the default) if
+     * the state has it already. The leader proposes it as soon as it is no longer held back, and
+     * again until this method returns {@code null}. That ends rollback. Called on the apply thread.
+     *
+     * <p>The previous release must be unable to decode the command, so this needs a {@link
+     * #commandSchema}. The command may run twice.
+     *
+     * @since 0.12
+     */
+    default @Nullable Payload enablingPayload() {
+        return null;
+    }
+
+    /**
      * Evaluates a query without modifying the state. An exception fails only this read.
      *
      * @param query the payload passed to {@code RaftGroup.read}

@@ -44,6 +44,7 @@ public final class LeaderDuties {
     private List<Duty> start() {
         List<Duty> all = new ArrayList<>();
         all.add(new CommandScheduler(leader, applier, term));
+        all.add(new Enabler(leader, applier));
         all.add(new SessionExpiry(leader, applier));
         all.add(new SessionQuota(leader, applier.sessionMemory()));
         all.add(new ComparisonSchedule(leader, applier));
