@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * because either reading could be wrong. That includes results, whose zeros release 0.10 omitted.
  *
  * @param value the value of {@link Meaning#DEFAULT}
- * @param omitted whether the null or empty value that absence means is left out
+ * @param omitted whether the value that absence means is left out
  * @param allowsNull whether the value may be null, even in a request
  */
 record Absence(Meaning meaning, @Nullable Object value, boolean omitted, boolean allowsNull) {
@@ -25,7 +25,7 @@ record Absence(Meaning meaning, @Nullable Object value, boolean omitted, boolean
         /** The shape's empty value. The component is required if there is none. */
         EMPTY,
         NULL,
-        /** A constant default, of a component that no writer omits. */
+        /** A constant default. A writer omits that of {@link DefaultsTo}, but not a Kotlin one. */
         DEFAULT,
         /** An error: a writer may have omitted an empty value, but the default is another. */
         AMBIGUOUS
@@ -35,6 +35,10 @@ record Absence(Meaning meaning, @Nullable Object value, boolean omitted, boolean
         boolean annotated = isAnnotatedNullable(part.field());
         boolean allowsNull = annotated || part.type().nullable();
         Default initializer = part.initializer();
+        DefaultsTo constant = part.field().getAnnotation(DefaultsTo.class);
+        if (constant != null) {
+            return ofConstant(constant.value(), shape, allowsNull || initializer != null, place);
+        }
         if (shape instanceof OptionalShape) {
             if (allowsNull) {
                 throw refused(
@@ -82,6 +86,34 @@ record Absence(Meaning meaning, @Nullable Object value, boolean omitted, boolean
         return new Absence(Meaning.AMBIGUOUS, null, false, allowsNull);
     }
 
+    private static Absence ofConstant(
+            String text, Shape shape, boolean hasOtherDefault, String place) {
+        if (shape instanceof ScalarShape<?> primitive
+                && !hasOtherDefault
+                && shape.empty() != null
+                && shape.empty().equals(primitive.parseOrNull(text))) {
+            return new Absence(Meaning.EMPTY, null, true, false); // lets a result lack it
+        }
+        if (!(shape instanceof ScalarShape<?> scalar) || shape.empty() != null || hasOtherDefault) {
+            throw refused(
+                    place,
+                    "@DefaultsTo needs a single value without another default, such as a String, an"
+                            + " enum or an Integer. Data that lacks a primitive, a collection, an"
+                            + " Optional or a nullable component already means zero, empty or null");
+        }
+        Object value = scalar.parseOrNull(text);
+        if (value == null) {
+            throw refused(
+                    place,
+                    "@DefaultsTo(\""
+                            + text
+                            + "\") is no value of "
+                            + scalar.type().getName()
+                            + ". Write it as it is stored");
+        }
+        return new Absence(Meaning.DEFAULT, value, true, false);
+    }
+
     /** Returns the advice for a document that lacks a required component of a class. */
     String remedy(Class<?> owner) {
         if (meaning == Meaning.AMBIGUOUS) {
@@ -99,7 +131,7 @@ record Absence(Meaning meaning, @Nullable Object value, boolean omitted, boolean
     static String optionalIn(Class<?> owner) {
         return KotlinClasses.isKotlin(owner)
                 ? "nullable with the default null, or as a collection that is empty by default"
-                : "Optional";
+                : "Optional, or with @DefaultsTo";
     }
 
     private static String ambiguityRemedy() {

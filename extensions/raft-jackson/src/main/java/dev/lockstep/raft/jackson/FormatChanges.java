@@ -174,8 +174,12 @@ final class FormatChanges {
     private void addRemoved(String kind, Member member, String owner) {
         add(
                 ("%s no longer has the %s \"%s\", which earlier data can contain."
-                                + " Declare it again under that stored name")
-                        .formatted(owner, kind, member.name()),
+                                + " Declare it again under that stored name%s")
+                        .formatted(
+                                owner,
+                                kind,
+                                member.name(),
+                                kind.equals("component") ? ", or as a @Retired constant" : ""),
                 false);
     }
 

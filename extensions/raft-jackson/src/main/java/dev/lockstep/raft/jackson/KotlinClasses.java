@@ -72,13 +72,7 @@ final class KotlinClasses {
 
     /** Returns a direct subtype, with those type arguments that it passes on to its parent. */
     static DeclaredType subtypeOf(DeclaredType parent, Class<?> subtype) {
-        if (parent.arguments().isEmpty()
-                || subtype.getTypeParameters().length == 0
-                || !isKotlin(subtype)
-                || !hasLibrary()) {
-            return DeclaredType.of(subtype);
-        }
-        return KotlinMetadata.subtypeOf(parent, subtype);
+        return hasLibrary() ? KotlinMetadata.subtypeOf(parent, subtype) : DeclaredType.of(subtype);
     }
 
     static Structure structureOf(Class<?> type, List<DeclaredType> arguments) {
@@ -90,7 +84,7 @@ final class KotlinClasses {
     }
 
     private static Structure ofJvmRecord(Class<?> type) {
-        Structure record = Structure.ofRecord(type);
+        Structure record = Structure.ofRecord(type, List.of());
         List<Field> fields = record.parts().stream().map(Part::field).toList();
         KotlinDefaults file = new KotlinDefaults(type);
         var defaults = file.of(fields);

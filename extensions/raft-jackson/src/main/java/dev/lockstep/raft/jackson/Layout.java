@@ -43,6 +43,9 @@ final class Layout {
     /** Whether a value can be, or contain, something that changes. */
     boolean mutable;
 
+    /** Whether this collection is the value of a component, and not an item of another. */
+    boolean isComponent;
+
     /** Whether a value can be, or contain, an array. */
     boolean holdsArrays;
 
@@ -129,6 +132,8 @@ final class Layout {
         layout.parts = new Layout[parts.size()];
         for (int i = 0; i < parts.size(); i++) {
             layout.parts[i] = build(parts.get(i), all, named);
+            layout.parts[i].isComponent =
+                    layout.kind == Kind.RECORD || layout.kind == Kind.OPTIONAL;
         }
         return layout;
     }

@@ -49,7 +49,8 @@ final class OmittedValues {
     /** Returns one of the constants, or a word for the value, such as "zero". */
     static String of(RecordShape record, Component component) {
         if (component.absence().meaning() == Absence.Meaning.DEFAULT) {
-            return component.isRequired() ? REQUIRED : DEFAULT + jsonOfDefault(component);
+            String prefix = component.absence().omitted() ? "the default " : DEFAULT;
+            return component.isRequired() ? REQUIRED : prefix + jsonOfDefault(component);
         }
         Object empty = emptyOf(component);
         if (empty == null && !component.nullable()) {

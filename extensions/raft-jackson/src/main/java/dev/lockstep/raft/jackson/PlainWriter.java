@@ -65,6 +65,7 @@ final class PlainWriter {
     }
 
     private boolean record(RecordShape shape, Object record, int depth) {
+        shape.checkBeforeWriting(record, purpose);
         int start = out.append('{').length();
         for (Component component : shape.storedOrder()) {
             Object value = component.of(record);

@@ -105,7 +105,7 @@ final class Rebuilder {
         try {
             return layout.holdsArrays && arrays != null
                     ? arrayHolder(arrays, layout, original, slot, values)
-                    : ((RecordShape) layout.shape).create(values);
+                    : ((RecordShape) layout.shape).restore(values);
         } catch (IllegalArgumentException e) {
             if (!views) {
                 throw e;
@@ -143,7 +143,7 @@ final class Rebuilder {
             }
         }
         RecordShape shape = (RecordShape) layout.shape;
-        Object record = shape.create(loaded);
+        Object record = shape.restore(loaded);
         boolean copies = false;
         for (int i = 0; i < values.length; i++) {
             if (arraySlots[i] > 0 && layout.components[i].of(record) != loaded[i]) {

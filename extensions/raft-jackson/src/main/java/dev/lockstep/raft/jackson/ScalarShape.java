@@ -23,7 +23,6 @@ import java.util.Base64;
 import java.util.Comparator;
 import java.util.Currency;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
@@ -162,7 +161,6 @@ final class ScalarShape<T> extends Shape {
 
     /** Returns the shape of an enum, which is stored by name and ordered as in an EnumSet. */
     static <T> Shape ofEnum(Class<T> type) {
-        var unused = JacksonAnnotations.inspect(type, List.of());
         StoredNames<T> constants = new StoredNames<>("constant", type);
         Map<T, String> names = new HashMap<>();
         for (T constant : type.getEnumConstants()) {

@@ -27,7 +27,7 @@ final class SealedShape extends Shape {
         Shapes.refuseClassNames(subtype, type.getName());
         List<Class<?>> permitted = Shapes.subtypesOf(subtype);
         for (Class<?> each : permitted) {
-            add(KotlinClasses.subtypeOf(declared, each), shapes);
+            add(declared.subtype(each), shapes);
         }
         if (permitted.isEmpty() && !byClass.containsKey(subtype)) {
             Shape shape = shapes.of(declared, type.getName());

@@ -133,7 +133,8 @@ abstract sealed class Shape implements Comparator<@Nullable Object>
                         + " \""
                         + (name.length() > 100 ? name.substring(0, 100) + "..." : name)
                         + "\". If a newer release wrote it, upgrade this process. If it was"
-                        + " renamed or removed, declare it again under its stored name");
+                        + " renamed or removed, declare it again under its stored name"
+                        + (kind.equals("component") ? ", or as a @Retired constant" : ""));
     }
 
     private static void checkNullAllowed(Purpose purpose) {

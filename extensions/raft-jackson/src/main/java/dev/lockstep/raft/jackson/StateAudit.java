@@ -21,7 +21,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds what a snapshot cannot restore faithfully, and reports it once for each place in the
  * state's types. These are only warnings, because the logic may never depend on the difference.
- * This class is thread-safe, and reads only what a {@link Capture} has fixed.
+ * Records pass their collections on as values, so one that is a component may be held twice until
+ * it is seen to change. This class is thread-safe, and reads only what a {@link Capture} has fixed.
  */
 final class StateAudit {
     private static final Logger LOG = LoggerFactory.getLogger(JsonStateMachine.class);
@@ -45,7 +46,13 @@ final class StateAudit {
         boolean visit(Layout layout, int slot);
     }
 
+    /** Bounds the collections that one audit keeps reachable until the next. */
+    private static final int MAX_WATCHED = 1024;
+
     private final Map<Place, String> findings = new LinkedHashMap<>();
+
+    /** The fingerprints of the components that the last capture held twice, by identity. */
+    private volatile Map<Object, Long> watched = Map.of();
 
     /** Returns the warnings so far. */
     synchronized List<String> findings() {
@@ -84,11 +91,15 @@ final class StateAudit {
                         .filter(i -> sorted[i] == sorted[i - 1])
                         .map(i -> sorted[i])
                         .toArray();
-        return repeated.length == 0 ? Set.of() : findHeldTwice(capture, repeated);
+        Map<Object, Long> before = watched;
+        watched = Map.of();
+        return repeated.length == 0 ? Set.of() : findHeldTwice(capture, repeated, before);
     }
 
-    private Set<Object> findHeldTwice(Capture capture, int[] identities) {
+    private Set<Object> findHeldTwice(Capture capture, int[] identities, Map<Object, Long> before) {
         IdentityHashMap<Object, Integer> first = new IdentityHashMap<>();
+        Set<Object> components = Collections.newSetFromMap(new IdentityHashMap<>());
+        IdentityHashMap<Object, Long> now = new IdentityHashMap<>();
         Set<Object> writable = Collections.newSetFromMap(new IdentityHashMap<>());
         Set<Object> shared = Collections.newSetFromMap(new IdentityHashMap<>());
         visitAll(
@@ -105,15 +116,42 @@ final class StateAudit {
                         return true;
                     }
                     writable.add(value);
+                    if (layout.isComponent) {
+                        components.add(value);
+                    }
                     if (other != null && layout.isCollection()) {
-                        report(new Place(layout, true), () -> heldTwice(capture, other, slot));
+                        if (!components.contains(value)
+                                || hasChanged(capture, layout, slot, before, now)) {
+                            report(new Place(layout, true), () -> heldTwice(capture, other, slot));
+                        }
+                        return !components.contains(value) || layout.holdsArrays;
                     } else if (other != null) {
                         shared.add(value);
                         return false;
                     }
                     return true;
                 });
+        watched = now;
         return shared;
+    }
+
+    private static boolean hasChanged(
+            Capture capture,
+            Layout layout,
+            int slot,
+            Map<Object, Long> before,
+            Map<Object, Long> now) {
+        Object collection = capture.original(slot);
+        if (layout.holdsArrays || now.size() == MAX_WATCHED || now.containsKey(collection)) {
+            return false; // each capture has its own stand-ins for arrays
+        }
+        long fingerprint = 0;
+        int start = capture.resolve(slot);
+        for (int at = start; at < capture.next(start); at++) {
+            fingerprint = 31 * fingerprint + System.identityHashCode(capture.value(at));
+        }
+        now.put(collection, fingerprint);
+        return before.getOrDefault(collection, fingerprint) != fingerprint;
     }
 
     /** Reports an array that a restore cannot keep shared. */
@@ -142,7 +180,8 @@ final class StateAudit {
                 + " is a hash table ("
                 + capture.original(slot).getClass().getName()
                 + "), whose order a snapshot does not keep. If apply depends on that order, a"
-                + " restored replica diverges. Create a tree or linked set or map instead";
+                + " restored replica diverges. Create a tree or linked set or map instead, and in"
+                + " place of Set.copyOf write Collections.unmodifiableSet(new TreeSet<>(set))";
     }
 
     private static String heldTwice(Capture capture, int first, int second) {
@@ -151,7 +190,7 @@ final class StateAudit {
                         ? path + " is held twice, as part of a shared collection"
                         : StatePath.of(capture, second) + " is the same object as " + path)
                 + ", but a snapshot restores two. If apply modifies it, a restored replica"
-                + " diverges. Store a copy, or an immutable collection";
+                + " diverges. Store a copy in one place, such as a new ArrayList, TreeSet or TreeMap";
     }
 
     private static boolean identityMatters(Capture capture, Layout layout, int slot) {

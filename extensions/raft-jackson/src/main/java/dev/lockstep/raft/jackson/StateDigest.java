@@ -228,6 +228,7 @@ final class StateDigest {
     }
 
     /** Hashes the stored text, or for common types the numbers that determine it. */
+    @SuppressWarnings("EnumOrdinal") // only an index into the hashes of the names
     private long ofLeaf(Layout layout, Object declared) {
         ScalarShape<?> scalar = (ScalarShape<?>) layout.shape;
         Object value = scalar.unboxed(declared);

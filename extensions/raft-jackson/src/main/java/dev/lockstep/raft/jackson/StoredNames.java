@@ -24,8 +24,11 @@ final class StoredNames<T> {
 
     /** Registers a component or constant, and returns the name to write. */
     String add(Field field, T member) {
+        Retired retired = field.getAnnotation(Retired.class);
         JsonProperty property = field.getAnnotation(JsonProperty.class);
-        return add(field, property == null ? "" : property.value(), field.getName(), member);
+        return retired != null
+                ? add(field, retired.value(), field.getName(), member)
+                : add(field, property == null ? "" : property.value(), field.getName(), member);
     }
 
     /** Registers a subtype, and returns the name to write. */

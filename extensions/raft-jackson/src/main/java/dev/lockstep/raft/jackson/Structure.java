@@ -31,11 +31,15 @@ record Structure(Class<?> type, List<Part> parts, Factory factory, List<String> 
     }
 
     /** Describes a record as Java's reflection shows it. */
-    static Structure ofRecord(Class<?> type) {
+    static Structure ofRecord(Class<?> type, List<DeclaredType> arguments) {
         List<Part> parts = new ArrayList<>();
         for (RecordComponent component : type.getRecordComponents()) {
             Field field = open(Shapes.field(type, component.getName()), type);
-            parts.add(new Part(field, DeclaredType.of(component.getGenericType()), null));
+            parts.add(
+                    new Part(
+                            field,
+                            DeclaredType.of(component.getGenericType()).resolve(type, arguments),
+                            null));
         }
         Constructor<?> constructor = constructor(type, parts.stream().map(Part::field).toList());
         List<String> own =

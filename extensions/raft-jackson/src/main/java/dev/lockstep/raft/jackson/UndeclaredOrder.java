@@ -89,7 +89,7 @@ final class UndeclaredOrder {
     }
 
     @SuppressWarnings("unchecked") // a key that does not compare with another throws
-    private static boolean ascendsNaturally(Collection<?> keys) {
+    static boolean ascendsNaturally(Collection<?> keys) {
         try {
             return keys.stream().allMatch(key -> key instanceof Comparable<?>)
                     && ascends(keys, (a, b) -> ((Comparable<Object>) a).compareTo(b));
@@ -98,7 +98,7 @@ final class UndeclaredOrder {
         }
     }
 
-    private static boolean ascends(Collection<?> keys, Comparator<Object> order) {
+    static boolean ascends(Collection<?> keys, Comparator<Object> order) {
         Iterator<?> iterator = keys.iterator();
         @Nullable Object previous = iterator.hasNext() ? iterator.next() : null;
         while (iterator.hasNext()) {

@@ -99,15 +99,8 @@ class JacksonAnnotationsTest {
     }
 
     @Test
-    void eachAnnotationWithoutEffectIsReportedOnce() {
-        assertThat(warningsOfTwoStarts(Request.class))
-                .map(message -> message.substring(0, message.indexOf(" has no effect")))
-                .containsExactlyInAnyOrder(
-                        "@JsonIgnoreProperties on Request",
-                        "@JsonEnumDefaultValue on Role.GUEST",
-                        "@JsonIgnore on Login.device",
-                        "@JsonIgnore on Login.isGuest()",
-                        "The attribute access of @JsonProperty on Login.token");
+    void annotationsWithoutEffectCauseNoWarning() {
+        assertThat(warningsOfTwoStarts(Request.class)).isEmpty();
     }
 
     @ParameterizedTest
@@ -126,9 +119,7 @@ class JacksonAnnotationsTest {
 
     @Test
     void namesOnParametersAndAccessorsAreReadButNotWritten() {
-        assertThat(warningsOfTwoStarts(Add.class))
-                .filteredOn(message -> message.contains("only used for reading"))
-                .hasSize(2);
+
         Codec<Add> codec = JsonCodecs.of(Add.class);
         Add add = codec.decode(Payload.of("{\"Add\":{\"amount\":2,\"item\":\"a\"}}"));
         assertThat(codec.encode(add).asString())
@@ -137,7 +128,7 @@ class JacksonAnnotationsTest {
 
     @Test
     void nameOnAParameterNeverTakesOverAStoredName() {
-        assertThat(warningsOfTwoStarts(Swapped.class)).hasSize(2);
+
         Codec<Swapped> codec = JsonCodecs.of(Swapped.class);
         assertThat(codec.decode(codec.encode(new Swapped(1, 2)))).isEqualTo(new Swapped(1, 2));
     }

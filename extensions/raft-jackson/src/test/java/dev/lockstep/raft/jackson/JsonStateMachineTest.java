@@ -237,7 +237,7 @@ class JsonStateMachineTest {
         assertThatThrownBy(() -> restore(machine, "{\"bans\":[1]}"))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("has no component \"bans\"");
-        assertThatThrownBy(() -> restore(machine, "{\"bans\":null}"))
+        assertThatThrownBy(() -> restore(machine, "{\"bans\":0}"))
                 .hasMessageContaining("has no component \"bans\"");
         assertThatThrownBy(() -> restore(machine, "{\"joins\":1")).isInstanceOf(IOException.class);
         assertThatThrownBy(() -> restore(machine, "")).isInstanceOf(IOException.class);

@@ -60,7 +60,8 @@ class PlainDocumentTest {
     void plainDocumentsNeedNoParserOrGenerator() {
         for (Value value : PLAIN) {
             Payload document = PlainWriter.write(COMMANDS.shape(), value, Purpose.REQUEST);
-            assertThat(PlainReader.read(COMMANDS.shape(), document)).isEqualTo(value);
+            assertThat(PlainReader.read(COMMANDS.shape(), document, Purpose.REQUEST))
+                    .isEqualTo(value);
         }
     }
 

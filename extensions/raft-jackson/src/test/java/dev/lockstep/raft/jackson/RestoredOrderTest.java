@@ -3,8 +3,6 @@ package dev.lockstep.raft.jackson;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import ch.qos.logback.classic.Level;
-import dev.lockstep.raft.runtime.LoggedLines;
 import java.time.DayOfWeek;
 import java.util.AbstractSet;
 import java.util.Collection;
@@ -142,26 +140,5 @@ class RestoredOrderTest {
     void initialStateIsSortedAsInTheFirstRelease() {
         Names initial = new Names(new CopyOnWriteArraySet<>(List.of("z", "a")));
         assertThat(new Replica<>(initial).state().names()).containsExactly("a", "z");
-    }
-
-    record Price(long cents) {
-        Price {
-            cents *= 100;
-        }
-    }
-
-    @Test
-    void constructorThatChangesAStoredValueIsReportedOnce() {
-        LoggedLines events = new LoggedLines(JsonCodecs.class, Level.WARN);
-        try (events) {
-            Replica<Price> replica = new Replica<>(new Price(1));
-            replica.load("{\"cents\":100}");
-            replica.load("{\"cents\":100}");
-        }
-        assertThat(events.messages())
-                .filteredOn(message -> message.contains("Price"))
-                .singleElement()
-                .asString()
-                .contains("changed the stored value of \"cents\"");
     }
 }

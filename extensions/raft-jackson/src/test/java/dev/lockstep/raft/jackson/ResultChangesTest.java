@@ -42,7 +42,11 @@ class ResultChangesTest {
     interface Component {
         record Seat(int number, First.Zone zone, Optional<Constant.Zone> view) {}
 
-        record Sold(List<Seat> seats, Map<String, Seat> byName, Set<Seat> free, long left) {}
+        record Sold(
+                List<Seat> seats,
+                Map<String, Seat> byName,
+                Set<Seat> free,
+                @DefaultsTo("0") Long left) {}
     }
 
     interface Constant {
@@ -127,7 +131,7 @@ class ResultChangesTest {
     private static final Release<First.Result> FIRST = new Release<>(First.Result.class, EMPTY);
     private static final Release<Component.Sold> COMPONENT =
             new Release<>(
-                    Component.Sold.class, new Component.Sold(List.of(), Map.of(), Set.of(), 9));
+                    Component.Sold.class, new Component.Sold(List.of(), Map.of(), Set.of(), 9L));
     private static final Release<Constant.Sold> CONSTANT =
             new Release<>(
                     Constant.Sold.class,
@@ -174,7 +178,7 @@ class ResultChangesTest {
     void zeroBesideANewComponentAndNullBesideAnAddedNullableAreDecoded() {
         record Old(long price, String note) {}
         @JsonTypeName("Old")
-        record Next(long price, @Nullable String note, int added) {}
+        record Next(long price, @Nullable String note, @DefaultsTo("0") Integer added) {}
         Codec<Old> old = JsonCodecs.of(String.class, String.class, Old.class).results();
         Codec<Next> next = JsonCodecs.of(String.class, String.class, Next.class).results();
 
@@ -191,7 +195,7 @@ class ResultChangesTest {
                         .results()
                         .encode(
                                 new Component.Sold(
-                                        List.of(seat), Map.of("ann", seat), Set.of(seat), 9));
+                                        List.of(seat), Map.of("ann", seat), Set.of(seat), 9L));
         var known = new First.Seat(4, First.Zone.STALLS);
         var expected = new First.Sold(List.of(known), Map.of("ann", known), Set.of(known));
 
@@ -225,7 +229,7 @@ class ResultChangesTest {
                 COMPONENT
                         .codecs()
                         .results()
-                        .encode(new Component.Sold(List.of(), Map.of(), free, 0));
+                        .encode(new Component.Sold(List.of(), Map.of(), free, 0L));
         assertThatThrownBy(() -> FIRST.codecs().results().decode(newer))
                 .hasMessageContaining("the same key twice");
     }

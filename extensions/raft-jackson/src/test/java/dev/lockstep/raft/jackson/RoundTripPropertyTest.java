@@ -167,7 +167,7 @@ class RoundTripPropertyTest {
         assertThatThrownBy(() -> codec.decode(Payload.of("1")))
                 .hasMessageContaining("expected START_OBJECT but found VALUE_NUMBER_INT");
         Chain chain = new Chain(Optional.empty(), List.of());
-        for (int depth = 1; depth < 1000; depth++) {
+        for (int depth = 2; depth < 1000; depth++) { // the last list is a level too
             chain = new Chain(Optional.of(chain), List.of());
         }
         Payload deepest = codec.encode(chain);
@@ -183,7 +183,8 @@ class RoundTripPropertyTest {
             for (List<Integer> last : List.of(List.<Integer>of(), List.of(1))) {
                 Codec<Chain> codec = new JsonFormat<>(Chain.class, purpose);
                 Chain chain = new Chain(Optional.empty(), last);
-                int lists = purpose == Purpose.RESULT ? 1 : last.size(); // it writes an empty one
+                boolean writesEmptyList = purpose == Purpose.RESULT || purpose == Purpose.STATE;
+                int lists = writesEmptyList ? 1 : last.size();
                 for (int depth = (purpose == Purpose.STATE ? 1 : 2) + lists;
                         depth < (purpose == Purpose.REQUEST ? 100 : 1000);
                         depth++) {

@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntFunction;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** The comparison of releases whose state types differ. */
@@ -120,7 +119,6 @@ class StatePartsTest {
         record Single(Login v) {}
         record Sealed(Event v) {}
         record Listed(List<Long> v) {}
-        record Absent(@Nullable List<Long> v) {}
         record Unique(Set<Long> v) {}
         record Plain(Map<Long, Login> v) {}
         record Linked(LinkedHashMap<Long, Login> v) {}
@@ -133,7 +131,6 @@ class StatePartsTest {
                         new Single(new Login(1)),
                         new Sealed(new Login(1)),
                         new Listed(List.of()),
-                        new Absent(null),
                         new Unique(Set.of()),
                         new Plain(Map.of()),
                         new Linked(new LinkedHashMap<>()));
@@ -145,7 +142,7 @@ class StatePartsTest {
         record Named(Map<String, Login> v) {}
         Plain numbered = new Plain(Map.of(1L, new Login(1)));
         Named named = new Named(Map.of("1", new Login(1)));
-        assertThat(common(numbered, named)).as("the root, and the size by three keys").isEqualTo(4);
+        assertThat(common(numbered, named)).as("the root, and the size by four keys").isEqualTo(5);
         assertThat(differing(numbered, named)).isZero();
     }
 

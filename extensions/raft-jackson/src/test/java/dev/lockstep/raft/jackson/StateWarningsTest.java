@@ -76,6 +76,52 @@ class StateWarningsTest {
                 .startsWith("Lists.second[0] is the same object as Lists.first[1]");
     }
 
+    record Flag(Set<String> tags, List<List<String>> rules) {}
+
+    record Audited(Flag current, List<Flag> history) {}
+
+    @Test
+    void componentThatIsHeldTwiceIsReportedOnceItChanges() {
+        Flag flag = new Flag(new TreeSet<>(), new ArrayList<>(List.of(new ArrayList<>())));
+        StateHolder<Audited> machine = StateHolder.of(new Audited(flag, List.of()));
+        machine.setState(new Audited(flag, List.of(flag, new Flag(flag.tags(), flag.rules()))));
+        assertThat(machine.snapshot().warnings()).isEmpty();
+        assertThat(machine.snapshot().warnings()).isEmpty();
+
+        flag.rules().getFirst().add("staff");
+
+        assertThat(machine.snapshot().warnings())
+                .singleElement()
+                .asString()
+                .contains("Audited.current.rules");
+    }
+
+    @Test
+    void eachRemedyEndsItsReport() {
+        Set<String> tags = Set.of("web", "pay");
+        Flag hashed = new Flag(tags, List.of());
+        String remedy = "Collections.unmodifiableSet(new TreeSet<>(set))";
+        assertThat(warnings(new Audited(hashed, List.of(hashed))).getFirst()).contains(remedy);
+        for (Set<String> copy :
+                List.of(
+                        Collections.unmodifiableSet(new TreeSet<>(tags)),
+                        new TreeSet<>(tags),
+                        new LinkedHashSet<>(tags))) {
+            Flag flag = new Flag(copy, List.of());
+            assertThat(warnings(new Audited(flag, List.of(flag)))).isEmpty();
+        }
+
+        Set<String> seats = new TreeSet<>(tags);
+        assertThat(warnings(new State(new TreeMap<>(Map.of("a", seats, "b", seats)))).getFirst())
+                .contains("Store a copy");
+        assertThat(
+                        warnings(
+                                new State(
+                                        new TreeMap<>(
+                                                Map.of("a", seats, "b", new TreeSet<>(seats))))))
+                .isEmpty();
+    }
+
     @Test
     void harmlessCollectionsAreNotReported() throws IOException {
         Map<String, Set<String>> free = new TreeMap<>();
