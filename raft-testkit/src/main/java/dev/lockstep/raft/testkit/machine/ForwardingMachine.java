@@ -70,6 +70,11 @@ public abstract class ForwardingMachine implements StateMachine {
     }
 
     @Override
+    public @Nullable Payload enablingPayload() {
+        return delegate().enablingPayload();
+    }
+
+    @Override
     public boolean isUpkeep(Payload command) {
         return delegate().isUpkeep(command);
     }

@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.runtime.plugin.Wrappers;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.ComparableState;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.diagnosis.Output;
@@ -89,6 +90,19 @@ final class Baseline {
         return keepsStores;
     }
 
+    /** Returns whether the previous release can decode a command, so that nothing holds it back. */
+    boolean isKnownToPrevious(Payload command) {
+        CommandSchema schema = leading.machine().commandSchema();
+        try {
+            if (schema != null) {
+                schema.decode(command);
+            }
+            return true;
+        } catch (RuntimeException unknown) {
+            return false;
+        }
+    }
+
     /** Returns the first failure of {@link #check}, which must not throw into a host. */
     @Nullable AssertionError failure() {
         return failure;
@@ -146,7 +160,7 @@ final class Baseline {
         try {
             return results == null
                     || expected.equals(actual)
-                    || Verification.rewriteResult(results, expected).equals(actual);
+                    || Verification.meansTheSame(results, expected, actual);
         } catch (AssertionError undecodable) {
             return false;
         }
@@ -207,7 +221,8 @@ final class Baseline {
                         + next
                         + " restores a snapshot of "
                         + release
-                        + " and writes its own");
+                        + " and writes its own. Retire a component only after a command has set it"
+                        + " to its constant everywhere");
         requireAnswers(expected, next + " fails after a restore", next, upgraded.machine());
         upgraded.close();
     }

@@ -40,7 +40,9 @@ final class ChangedCommands {
                                 + ", so no "
                                 + type.getSimpleName()
                                 + " was applied, although its log can hold such commands. Add a"
-                                + " sample that leaves the new components at their defaults");
+                                + " sample that leaves the new components at their defaults. If the"
+                                + " constructor fills a component, every such command is held back"
+                                + " during the deploy: declare that default with @DefaultsTo instead");
             }
         }
     }

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state machine of one host in a {@link RollingDeploy}. It reports to the {@link Baseline}.
@@ -99,6 +100,13 @@ final class DeployedMachine extends TransparentMachine {
         lastIndex = command.position().index();
         output.events().forEach(event -> events.publish(event.topic(), event.data()));
         return output::result;
+    }
+
+    /** Leaves out a command that would end the rollback. */
+    @Override
+    public @Nullable Payload enablingPayload() {
+        Payload command = super.enablingPayload();
+        return command != null && baseline.isKnownToPrevious(command) ? command : null;
     }
 
     @Override

@@ -23,7 +23,7 @@ final class ResultReaders {
     private static final String NEXT_REMEDY =
             "While an old host leads, a write through an upgraded host is applied but ends in"
                     + " OutcomeUnknown. Keep every constant and subtype, and declare a new component"
-                    + " as Optional.";
+                    + " as Optional or with @DefaultsTo.";
 
     /** A failure's message can contain the value, so samples can cause any number of them. */
     private static final int MAX_WARNINGS = 10;
@@ -39,10 +39,11 @@ final class ResultReaders {
     /**
      * Creates the readers.
      *
-     * @param previous null to take the state machine's codec, and to warn instead of failing
+     * @param previous null to take the state machine's codec
+     * @param fails whether a result that cannot be decoded fails the test, or is a warning
      */
-    ResultReaders(@Nullable Codec<?> previous, Codec<?> next) {
-        this.fails = previous != null;
+    ResultReaders(@Nullable Codec<?> previous, Codec<?> next, boolean fails) {
+        this.fails = fails;
         this.previous = previous;
         this.next = next;
     }
@@ -93,7 +94,7 @@ final class ResultReaders {
     /**
      * Returns why a release cannot decode the other's result of a call, or null if both can.
      *
-     * @throws AssertionError instead, if the test has passed the previous codec
+     * @throws AssertionError instead, if that fails the test
      */
     @Nullable String check(String call, Payload older, Payload newer) {
         if (older.equals(newer)) {

@@ -113,9 +113,9 @@ final class ResultTypes {
                 warnings.add(
                         "a result no longer has the component "
                                 + path
-                                + ", so an old host or client can read it as zero or empty without an"
-                                + " error. Keep returning it under its stored name, with @JsonProperty"
-                                + " if you rename it.");
+                                + ", so an old host or client cannot decode the result, unless it is"
+                                + " optional there. Keep returning it under its stored name, with"
+                                + " @JsonProperty if you rename it, or as a @Retired constant.");
             }
         }
         return warnings;

@@ -29,9 +29,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks that a state machine still reads the commands and snapshots of earlier releases. Call
- * {@link #record} once per release and commit the file; call {@link #verify} in every build. If the
- * previous release's class is at hand, {@link #rollFrom} also tests a rolling deploy and its
- * rollback.
+ * {@link #record} once per release and commit the file; call {@link #verify} in every build. Given
+ * the previous release's jar, {@link #rollFrom(Path)} also tests a rolling deploy and its rollback.
  *
  * <p>Include every kind of command in the samples, and give each field a distinct value that is not
  * its default. If the state machine or a codec is a {@link DescribedFormat}, as those for JSON are,
@@ -149,7 +148,7 @@ public final class UpgradeCheck<C, Q> {
      * @throws IllegalStateException if there are no commands
      */
     public void rollFrom(Supplier<? extends StateMachine> previous) {
-        roll(previous, new ResultReaders(null, codecs.results()));
+        roll(previous, new ResultReaders(null, codecs.results(), false));
     }
 
     /**
@@ -162,7 +161,57 @@ public final class UpgradeCheck<C, Q> {
      */
     public void rollFrom(
             Supplier<? extends StateMachine> previous, Codecs<?, ?, ?> previousCodecs) {
-        roll(previous, new ResultReaders(previousCodecs.results(), codecs.results()));
+        roll(previous, new ResultReaders(previousCodecs.results(), codecs.results(), true));
+    }
+
+    /**
+     * Tests a deploy like {@link #rollFrom(Supplier, Codecs)}, from the release in a jar. That
+     * release's state machine must have the name of the current one. Its constructor takes nothing,
+     * or the {@link Path} of an empty directory for its store.
+     *
+     * @param jar a plain or Spring Boot jar, or a directory of classes. Classes that it lacks, and
+     *     Lockstep's own, come from the test's class path
+     * @throws IllegalArgumentException if the jar lacks that class or constructor
+     * @since 0.12
+     */
+    public void rollFrom(Path jar) {
+        Class<?> type;
+        try (OwnedMachines machines = new OwnedMachines(factory)) {
+            type = machines.get().getClass();
+        }
+        try (ReleasedJar release = new ReleasedJar(jar, type.getClassLoader())) {
+            roll(
+                    release.factoryOf(type.getName()),
+                    new ResultReaders(null, codecs.results(), true));
+        }
+    }
+
+    /**
+     * Tests a deploy like {@link #rollFrom(Path)}, if the previous state machine has another name
+     * or constructor.
+     *
+     * @since 0.12
+     */
+    public void rollFrom(Path jar, PreviousRelease previous) {
+        try (ReleasedJar release = new ReleasedJar(jar, factory.getClass().getClassLoader())) {
+            roll(release.factoryOf(previous), new ResultReaders(null, codecs.results(), true));
+        }
+    }
+
+    /**
+     * Creates the state machines of a release from its classes.
+     *
+     * @since 0.12
+     */
+    @FunctionalInterface
+    public interface PreviousRelease {
+        /**
+         * Returns a new instance. A durable one needs its own empty store.
+         *
+         * @param classes loads the classes of the previous release
+         * @throws ReflectiveOperationException if that release lacks a class or member
+         */
+        StateMachine create(ClassLoader classes) throws ReflectiveOperationException;
     }
 
     private void roll(Supplier<? extends StateMachine> previous, ResultReaders readers) {

@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.runtime.plugin.Wrappers;
+import dev.lockstep.raft.runtime.request.LenientCodec;
 import dev.lockstep.raft.spi.CommandSchema;
 import dev.lockstep.raft.spi.ComparableState;
 import dev.lockstep.raft.testkit.diagnosis.Output;
@@ -157,7 +158,7 @@ record Verification(
         Output recorded = call.output();
         if (comparesResults && !recorded.result().equals(actual.result())) {
             // A result type may have gained a field, which changes the bytes but not the meaning.
-            if (!rewriteResult(codecs.results(), recorded.result()).equals(actual.result())) {
+            if (!meansTheSame(codecs.results(), recorded.result(), actual.result())) {
                 throw new AssertionError(
                         name
                                 + " has a different result "
@@ -189,14 +190,34 @@ record Verification(
         }
     }
 
-    /** Rewrites a result, and fails on a component that the codec would skip and so hide. */
-    static Payload rewriteResult(Codec<?> codec, Payload result) {
+    /**
+     * Returns whether a result only has gained components since it was recorded, or the order that
+     * an earlier version of Lockstep dropped.
+     */
+    static boolean meansTheSame(Codec<?> codec, Payload recorded, Payload actual) {
+        Payload normal = normalize(codec, recorded);
+        if (normal.equals(actual)) {
+            return true;
+        }
+        boolean hadOwnOrder = recorded.size() == actual.size() && !normal.equals(recorded);
+        return codec instanceof LenientCodec<?>
+                && !hadOwnOrder
+                && normal.equals(normalize(codec, actual));
+    }
+
+    /** Rewrites a result as a row would keep it, and fails on a component that a codec may skip. */
+    @SuppressWarnings("unchecked") // a lenient codec's strict form has the same type
+    private static <T> Payload normalize(Codec<T> codec, Payload result) {
         return Replica.call(
                 "the codec of " + Values.show(result),
                 () -> {
                     CommandSchema schema = codec.commandSchema();
                     if (schema != null) {
                         schema.decode(result);
+                    }
+                    if (codec instanceof LenientCodec<?> lenient) {
+                        Codec<T> rows = (Codec<T>) lenient.forRows();
+                        return codec.encode(rows.decode(result));
                     }
                     return rewrite(codec, result);
                 });
