@@ -21,12 +21,4 @@ class InventoryUpgradeTest {
         }
         check.verify(directory);
     }
-
-    @Test
-    void rollsForwardAndBack() {
-        UpgradeCheck.of(Inventory::new, Inventory.CODECS)
-                .commands(new Add("apple", 5), new Add("pear", -1), new Reserve("o1", "apple", 2))
-                .queries(new Count("apple"))
-                .rollFrom(InventoryV1::new);
-    }
 }

@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -43,11 +44,11 @@ import org.junit.jupiter.api.Timeout;
 @SuppressWarnings("SameNameButDifferent") // releases share their stored names
 class RecordGainsInDeployTest {
     private static final Old.Value OLD_VALUE = new Old.Plain(Old.Size.SMALL);
-    private static final New.Value NEW_VALUE = new New.Plain(New.Size.SMALL, 0);
+    private static final New.Value NEW_VALUE = new New.Plain(New.Size.SMALL, Optional.empty());
 
     enum Gain {
-        COMPONENT(new New.Plain(New.Size.SMALL, 7)),
-        CONSTANT(new New.Plain(New.Size.LARGE, 0)),
+        COMPONENT(new New.Plain(New.Size.SMALL, Optional.of(7L))),
+        CONSTANT(new New.Plain(New.Size.LARGE, Optional.empty())),
         SUBTYPE(new New.Fancy());
 
         @SuppressWarnings("ImmutableEnumChecker") // both subtypes are records of values
@@ -107,7 +108,7 @@ class RecordGainsInDeployTest {
 
         sealed interface Value {}
 
-        record Plain(Size size, long extra) implements Value {}
+        record Plain(Size size, Optional<Long> extra) implements Value {}
 
         record Fancy() implements Value {}
 
