@@ -96,10 +96,11 @@ final class StateAudit {
         return repeated.length == 0 ? Set.of() : findHeldTwice(capture, repeated, before);
     }
 
+    @SuppressWarnings("IdentityHashMapUsage") // an empty map compares nothing
     private Set<Object> findHeldTwice(Capture capture, int[] identities, Map<Object, Long> before) {
         IdentityHashMap<Object, Integer> first = new IdentityHashMap<>();
         Set<Object> components = Collections.newSetFromMap(new IdentityHashMap<>());
-        IdentityHashMap<Object, Long> now = new IdentityHashMap<>();
+        Map<Object, Long> now = new IdentityHashMap<>();
         Set<Object> writable = Collections.newSetFromMap(new IdentityHashMap<>());
         Set<Object> shared = Collections.newSetFromMap(new IdentityHashMap<>());
         visitAll(

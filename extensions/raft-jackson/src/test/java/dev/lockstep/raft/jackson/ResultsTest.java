@@ -67,7 +67,8 @@ class ResultsTest {
     @Test
     void sortedResultKeepsAReversedOrCustomOrder() {
         NavigableMap<String, Long> rows = new TreeMap<>(linked("aaa", "b", "cc"));
-        NavigableMap<String, Long> byLength = new TreeMap<>(Comparator.comparing(String::length));
+        NavigableMap<String, Long> byLength =
+                new TreeMap<>(Comparator.comparingInt(String::length));
         byLength.putAll(rows);
 
         NavigableMap<String, Long> reversed =
