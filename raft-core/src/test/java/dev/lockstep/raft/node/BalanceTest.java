@@ -124,6 +124,9 @@ class BalanceTest {
         List<LeaderBalance> first = balanceAllAtOnce();
         assertThat(first).allMatch(done -> done.kept().isEmpty());
         assertThat(first.get(2).moved()).isEmpty();
+        // Leader changes during a round can leave a small imbalance, which the next one corrects.
+        await().until(() -> !ledKnownToAll().isEmpty());
+        assertThat(balanceAllAtOnce()).allMatch(done -> done.kept().isEmpty());
         await().until(() -> ledKnownToAll().equals(Map.of("n1", 10, "n2", 10, "n3", 10)));
         assertThat(balanceAllAtOnce())
                 .allMatch(done -> done.moved().isEmpty() && done.kept().isEmpty());

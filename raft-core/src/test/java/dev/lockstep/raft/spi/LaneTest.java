@@ -47,7 +47,6 @@ class LaneTest {
                         Lane.LOG,
                         Lane.LOG,
                         Lane.LOG,
-                        Lane.LOG,
                         Lane.SNAPSHOT,
                         Lane.SNAPSHOT);
         Set<Class<?>> carriers = new HashSet<>();
