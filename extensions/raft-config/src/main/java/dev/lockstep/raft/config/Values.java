@@ -37,9 +37,11 @@ final class Values {
         return text;
     }
 
-    /** Only warns, because a secret may have any character and its users already send it so. */
+    /** Refuses a variable. Other syntax only warns, because a secret may have any character. */
     static String secret(String text, String origin) {
-        String secret = TextFile.withoutByteOrderMark(text);
+        String secret =
+                TextFile.requireExpanded(
+                        TextFile.withoutByteOrderMark(text), "the secret in " + origin);
         ForeignSyntax.inSecret(secret)
                 .ifPresent(
                         syntax ->

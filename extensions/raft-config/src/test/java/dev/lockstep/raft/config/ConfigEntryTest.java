@@ -2,6 +2,7 @@ package dev.lockstep.raft.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import java.io.IOException;
 import java.nio.charset.Charset;
@@ -37,9 +38,37 @@ class ConfigEntryTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"\"a\"", "\u201ca\u201d", "$TOKEN", "${TOKEN}", "a # note"})
+    @ValueSource(strings = {"\"a\"", "\u201ca\u201d", "$ecret", "a # note"})
     void doubtfulSecretIsDetectedButUnchanged(String secret) {
         assertThat(ForeignSyntax.inSecret(secret)).isPresent();
+        assertThat(new ConfigEntry("key", secret, "test").secret()).isEqualTo(secret);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "${TOKEN}",
+                "${token:-}",
+                "$(cat token)",
+                "$TOKEN",
+                "%TOKEN%",
+                "{{ .token }}",
+                "\"${TOKEN}\""
+            })
+    void variableIsNoSecret(String text) throws IOException {
+        Path file = write(text + "\n", "UTF-8");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> new ConfigEntry("key", text, "test").secret())
+                .withMessageContaining("nothing has expanded");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> ConfigEntry.readSecret(file))
+                .withMessageContaining(file.toString());
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"$2a$10$N9qo8uLOickgx2ZMRZoMye", "$K7pQ2x", "a${b}c", "$(9fK!", "%3D%2F"})
+    void generatedSecretMayHaveTheSymbolsOfAVariable(String secret) {
         assertThat(new ConfigEntry("key", secret, "test").secret()).isEqualTo(secret);
     }
 

@@ -6,9 +6,15 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.regex.Pattern;
 
 /** Reads files of settings, secrets and certificates, which are in UTF-8. */
 public final class TextFile {
+    /** A generated secret may have any symbol anywhere, so only whole forms count. */
+    private static final Pattern VARIABLE =
+            Pattern.compile(
+                    "[\"']?(\\$\\{.*}|\\$\\(.*\\)|\\{\\{.*}}|\\$[A-Z_][A-Z0-9_]*|%[A-Z_][A-Z0-9_]*%)[\"']?");
+
     private TextFile() {}
 
     /**
@@ -34,9 +40,27 @@ public final class TextFile {
         return withoutByteOrderMark(text);
     }
 
-    /** Reads a file like {@link #read}, and removes the final line ends. */
+    /**
+     * Reads a file like {@link #read}, and removes the final line ends.
+     *
+     * @throws IllegalArgumentException if it holds only the name of a variable
+     */
     public static String readSecret(Path file) throws IOException {
-        return read(file).replaceFirst("(?<![\r\n])[\r\n]++\\z", "");
+        return requireExpanded(
+                read(file).replaceFirst("(?<![\r\n])[\r\n]++\\z", ""), "the secret in " + file);
+    }
+
+    /**
+     * Returns a secret, unless it is the text of a template, which others can read or guess.
+     *
+     * @param what names the secret in the error
+     */
+    public static String requireExpanded(String secret, String what) {
+        if (VARIABLE.matcher(secret.strip()).matches()) {
+            throw new IllegalArgumentException(
+                    what + " is a variable that nothing has expanded. Give the secret itself");
+        }
+        return secret;
     }
 
     /** Removes the mark from text that came from a file, as in {@code TOKEN=$(cat file)}. */
