@@ -38,6 +38,7 @@ final class AdminPort implements OpenPort {
     private final SetUp setUp;
     private final Certificates certificates;
     private final AdminServer server;
+    private String holder = "outsider";
 
     private record Response(int status, String body) {
         boolean isAllowed() {
@@ -59,6 +60,11 @@ final class AdminPort implements OpenPort {
             keys.put("token", Caller.SECRET);
         }
         server = AdminConfig.builder(config.map(Map.of("admin", keys)).load()).start(host);
+    }
+
+    /** Makes callers present the certificate of this name. */
+    void presentCertificateOf(String name) {
+        holder = name;
     }
 
     @Override
@@ -87,7 +93,7 @@ final class AdminPort implements OpenPort {
         String url = (setUp.hasTls() ? "https" : "http") + "://127.0.0.1:" + server.port() + path;
         var http = (HttpURLConnection) URI.create(url).toURL().openConnection();
         if (http instanceof HttpsURLConnection https) {
-            https.setSSLSocketFactory(certificates.context(caller).getSocketFactory());
+            https.setSSLSocketFactory(certificates.context(caller, holder).getSocketFactory());
         }
         if (caller.hasToken()) {
             http.setRequestProperty("Authorization", "Bearer " + Caller.SECRET);

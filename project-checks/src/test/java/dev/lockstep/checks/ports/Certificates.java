@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import javax.net.ssl.SSLContext;
 
-/** One CA, which has issued certificates to the node n1 and to an outsider. */
+/** One CA, which has issued certificates to the node n1 and to an outsider, and a stranger. */
 final class Certificates {
     private static final String PASSWORD = "secret";
 
@@ -25,8 +25,9 @@ final class Certificates {
         keytool("-alias ca -dname CN=ca -ext bc:c");
         keytool("-alias n1 -dname CN=n1 -signer ca -ext san=dns:n1,ip:127.0.0.1");
         keytool("-alias outsider -dname CN=outsider -signer ca -ext san=dns:outsider");
+        keytool("-alias stranger -dname CN=stranger");
         KeyStore store = KeyStore.getInstance(file("keys.p12").toFile(), PASSWORD.toCharArray());
-        for (String name : List.of("ca", "n1", "outsider")) {
+        for (String name : List.of("ca", "n1", "outsider", "stranger")) {
             write(name + ".crt", "CERTIFICATE", store.getCertificate(name).getEncoded());
             write(
                     name + ".key",
@@ -43,7 +44,9 @@ final class Certificates {
     Map<String, Object> settings(String prefix, SetUp.Tls tls) {
         return switch (tls) {
             case NO -> Map.of();
-            case YES, NO_CLIENT_CERTIFICATES ->
+            case PEM_ALONE, NO_CLIENT_CERTIFICATES ->
+                    Map.of(prefix + "certificate", file("n1.crt"), prefix + "key", file("n1.key"));
+            case YES ->
                     Map.of(
                             prefix + "certificate", file("n1.crt"),
                             prefix + "key", file("n1.key"),
@@ -64,8 +67,12 @@ final class Certificates {
     }
 
     SSLContext context(Caller caller) throws IOException {
+        return context(caller, "outsider");
+    }
+
+    SSLContext context(Caller caller, String holder) throws IOException {
         return caller.hasCertificate()
-                ? PemContext.read(file("ca.crt"), file("outsider.crt"), file("outsider.key"))
+                ? PemContext.read(file("ca.crt"), file(holder + ".crt"), file(holder + ".key"))
                 : PemContext.read(file("ca.crt"), null, null);
     }
 

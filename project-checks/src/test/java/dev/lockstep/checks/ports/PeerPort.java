@@ -24,6 +24,11 @@ final class PeerPort implements OpenPort {
 
     /** Each caller meets a new host, so that a late refusal is not taken for the next caller's. */
     PeerPort(SetUp setUp, Certificates certificates, Path directory) throws IOException {
+        this(setUp, certificates, directory, "node");
+    }
+
+    PeerPort(SetUp setUp, Certificates certificates, Path directory, String naming)
+            throws IOException {
         for (boolean certificate : new boolean[] {false, true}) {
             NettyTransport caller =
                     certificate && setUp.hasTls()
@@ -31,12 +36,21 @@ final class PeerPort implements OpenPort {
                             : NettyTransport.plaintext();
             admittedByCertificate.put(
                     certificate,
-                    admits(setUp, certificates, caller, Files.createTempDirectory(directory, "")));
+                    admits(
+                            setUp,
+                            naming,
+                            certificates,
+                            caller,
+                            Files.createTempDirectory(directory, "")));
         }
     }
 
     private static boolean admits(
-            SetUp setUp, Certificates certificates, NettyTransport caller, Path directory)
+            SetUp setUp,
+            String naming,
+            Certificates certificates,
+            NettyTransport caller,
+            Path directory)
             throws IOException {
         AtomicBoolean refused = new AtomicBoolean();
         RaftListener refusals =
@@ -58,6 +72,8 @@ final class PeerPort implements OpenPort {
                                     Map.of(
                                             "transport.bind-address",
                                             n1.replace("n1=127.0.0.1", setUp.host()),
+                                            "transport.certificate-naming",
+                                            naming,
                                             "transport.plaintext",
                                             setUp.optOut(),
                                             "transport.listed-peers-only",

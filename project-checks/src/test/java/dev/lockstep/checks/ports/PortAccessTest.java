@@ -153,6 +153,24 @@ class PortAccessTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"true,token", "false,nobody"})
+    void certificateFromAnotherCaCountsAsNone(boolean token, String needed) throws Exception {
+        var setUp = new SetUp(SetUp.Port.ADMIN, true, SetUp.Tls.YES, token, false, false);
+        try (AdminPort admin = new AdminPort(setUp, certificates, config(), host)) {
+            admin.presentCertificateOf("stranger");
+            assertThat(List.of(weakest(admin::reads), weakest(admin::writes))).containsOnly(needed);
+        }
+    }
+
+    @Test
+    void namingByHostAdmitsNoOtherHolderOfTheCa(@TempDir Path directory) throws Exception {
+        var setUp = new SetUp(SetUp.Port.PEER, true, SetUp.Tls.YES, false, false, false);
+        try (PeerPort peer = new PeerPort(setUp, certificates, directory, "host")) {
+            assertThat(weakest(peer::writes)).isEqualTo("nobody");
+        }
+    }
+
     private static List<String> observe(SetUp setUp, Path directory) throws Exception {
         OpenPort started;
         try {

@@ -22,7 +22,8 @@ record SetUp(Port port, boolean loopback, Tls tls, boolean token, boolean optOut
         NO,
         YES,
         NO_CLIENT_CERTIFICATES,
-        KEY_STORE_ALONE
+        KEY_STORE_ALONE,
+        PEM_ALONE
     }
 
     static List<SetUp> all() {
@@ -45,6 +46,9 @@ record SetUp(Port port, boolean loopback, Tls tls, boolean token, boolean optOut
     }
 
     private boolean portHasTheseSettings() {
+        if (tls == Tls.PEM_ALONE && (!loopback || policy)) {
+            return false; // the same path as for a key store
+        }
         return switch (port) {
             case PEER -> !token && tls != Tls.NO_CLIENT_CERTIFICATES;
             case CLIENT -> true;
@@ -66,7 +70,7 @@ record SetUp(Port port, boolean loopback, Tls tls, boolean token, boolean optOut
         return List.of(
                 words(port),
                 loopback ? "loopback" : "other",
-                words(tls),
+                tls == Tls.KEY_STORE_ALONE || tls == Tls.PEM_ALONE ? "no CA" : words(tls),
                 words(token),
                 words(optOut),
                 words(policy));

@@ -17,11 +17,15 @@ public record PortCertificates(
         trusted = List.copyOf(trusted);
     }
 
-    /** Returns the port's certificate and the issuers in its chain that are not trusted CAs. */
+    /** Returns the port's certificate and its issuers below the first that has a trusted key. */
     public List<X509Certificate> own() {
         return chain.stream()
-                .filter(each -> each.equals(chain.get(0)) || !trusted.contains(each))
+                .takeWhile(each -> each.equals(chain.get(0)) || !hasTrustedKey(each))
                 .toList();
+    }
+
+    private boolean hasTrustedKey(X509Certificate issuer) {
+        return trusted.stream().anyMatch(ca -> ca.getPublicKey().equals(issuer.getPublicKey()));
     }
 
     /** Returns the trusted CAs, without the port's own certificate if that is self-signed. */

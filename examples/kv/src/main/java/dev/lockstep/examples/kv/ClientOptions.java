@@ -6,11 +6,12 @@ import dev.lockstep.examples.kv.protocol.Password;
 import dev.lockstep.raft.config.ConfigEntry;
 import dev.lockstep.raft.node.SecretFile;
 import dev.lockstep.raft.spi.PortCertificates;
+import dev.lockstep.raft.transport.netty.ServerTls;
+import dev.lockstep.raft.transport.netty.TlsOptions;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +40,7 @@ final class ClientOptions {
     @Option(
             names = "--redis-tls-key",
             paramLabel = "FILE",
-            description = "Its private key, as unencrypted PKCS #8 PEM.")
+            description = "Its private key, as unencrypted PEM.")
     private @Nullable Path key;
 
     @Option(
@@ -57,7 +58,7 @@ final class ClientOptions {
     private @Nullable String notifications;
 
     private final List<Runnable> polls = new ArrayList<>();
-    private @Nullable RedisTls tls;
+    private @Nullable ServerTls tls;
 
     /**
      * Validates the options and reads their files.
@@ -120,7 +121,7 @@ final class ClientOptions {
         }
     }
 
-    private @Nullable RedisTls tls() throws IOException {
+    private @Nullable ServerTls tls() throws IOException {
         if (certificate == null && key == null) {
             return null;
         }
@@ -128,16 +129,20 @@ final class ClientOptions {
             throw new IllegalArgumentException(
                     "--redis-tls-certificate and --redis-tls-key must be set together");
         }
-        RedisTls loaded = new RedisTls(certificate, key);
+        ServerTls loaded =
+                ServerTls.open(
+                        TlsOptions.ofServer(certificate, key).withProtocols("TLSv1.3", "TLSv1.2"));
         if (Files.isRegularFile(certificate) && Files.isRegularFile(key)) {
-            polls.add(() -> loaded.poll(Instant.now()));
+            polls.add(loaded::reload);
         }
         return loaded;
     }
 
     /** Returns the certificates now in use. */
     PortCertificates certificates() {
-        return new PortCertificates("Redis", tls == null ? List.of() : tls.chain(), List.of());
+        return tls == null
+                ? new PortCertificates("Redis", List.of(), List.of())
+                : tls.certificates("Redis");
     }
 
     /** Returns the tasks that reread the files of {@link #load}. */

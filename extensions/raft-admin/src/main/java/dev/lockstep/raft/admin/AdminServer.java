@@ -216,7 +216,7 @@ public final class AdminServer implements HostExtension, AutoCloseable {
         ClientPortTls keys =
                 tls == null
                         ? null
-                        : ClientPortTls.forServer(
+                        : ClientPortTls.forOpenServer(
                                 NettyTransport.keySources(tls),
                                 token == null ? "admin.tls." : null);
         SecretFile secret =
@@ -230,7 +230,12 @@ public final class AdminServer implements HostExtension, AutoCloseable {
         }
         List<String> names = new ArrayList<>(allowedHosts);
         names.addAll(List.of(name, listen.host()));
-        routes = new AdminRoutes(host, readinessChecks, new AdminApi(host, recorder, keys), scrape);
+        routes =
+                new AdminRoutes(
+                        host,
+                        readinessChecks,
+                        new AdminApi(host, recorder, keys, token == null),
+                        scrape);
         AccessPolicy access =
                 new AccessPolicy(
                         tokens,
@@ -275,6 +280,7 @@ public final class AdminServer implements HostExtension, AutoCloseable {
     }
 
     private static String checked(String token) {
+        TextFile.requireExpanded(token, "the token");
         if (!token.matches("[!-~]([ -~]*[!-~])?")) {
             throw new IllegalArgumentException(
                     "the token must be printable ASCII, not empty, without spaces around it");
@@ -442,8 +448,9 @@ public final class AdminServer implements HostExtension, AutoCloseable {
         }
 
         /**
-         * Serves HTTPS. The trusted CAs verify other nodes' endpoints. If no token is set, every
-         * client certificate from them permits what a token would. Default: no TLS.
+         * Serves HTTPS. The trusted CAs, or else the JDK's, verify other nodes' endpoints. If no
+         * token is set, CAs must be named, and every client certificate from them permits what a
+         * token would. Default: no TLS.
          */
         public Builder tls(TlsOptions tls) {
             this.tls = Objects.requireNonNull(tls, "tls");

@@ -35,7 +35,8 @@ public final class AdminConfig {
         builder.metricsPerGroup(settings.get("admin.metrics-per-group", Values::bool, true));
         Settings tls = ClientConfig.under(settings, "admin.tls.", "tls.");
         if (!tls.byKey().isEmpty()) {
-            builder.tls(ClientConfig.tls(tls, "admin"));
+            // Code may still set a token. Without one, the endpoint refuses to start without CAs.
+            builder.tls(ClientConfig.tls(tls, "admin", false));
         }
         return builder.keepGuards();
     }

@@ -67,7 +67,7 @@ final class ClearedKeys {
     }
 
     static List<String> files(String tls) {
-        return Stream.of("certificate", "key", "trusted", "key-store", "trust-store")
+        return Stream.of("certificate", "key", "trusted", "key-store", "trust-store", "bundle")
                 .map(tls::concat)
                 .toList();
     }

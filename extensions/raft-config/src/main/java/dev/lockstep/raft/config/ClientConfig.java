@@ -33,7 +33,9 @@ final class ClientConfig {
         }
         Settings tls = under(settings, "client-server.tls.", "tls.");
         if (!tls.byKey().isEmpty()) {
-            builder.tls(tls(tls, "client-server"));
+            boolean needsTrust =
+                    settings.get("client-server.client-certificates", Values::bool, true);
+            builder.tls(tls(tls, "client-server", needsTrust));
         }
         Optional.ofNullable(TransportConfig.migration(settings)).ifPresent(builder::tlsMigration);
         return Optional.of(builder.keepTls());
@@ -54,7 +56,7 @@ final class ClientConfig {
         if (tls.byKey().keySet().equals(Set.of("tls.trusted"))) {
             return builder.tls(tls.require("tls.trusted").<Path>as(Values::path));
         }
-        return tls.byKey().isEmpty() ? builder : builder.tls(tls(tls, "client"));
+        return tls.byKey().isEmpty() ? builder : builder.tls(tls(tls, "client", true));
     }
 
     private static Authorizer requireToken(Settings settings) {
@@ -86,9 +88,9 @@ final class ClientConfig {
         }
     }
 
-    static TlsOptions tls(Settings tls, String section) {
+    static TlsOptions tls(Settings tls, String section, boolean needsTrust) {
         try {
-            return tls.apply(Keys.TLS, TransportConfig.credentials(tls));
+            return tls.apply(Keys.TLS, TransportConfig.credentials(tls, needsTrust));
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(section + ": " + e.getMessage(), e);
         }

@@ -2,6 +2,7 @@ package dev.lockstep.raft.config;
 
 import dev.lockstep.raft.client.RaftClient;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.transport.netty.TlsOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,6 +17,7 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -54,6 +56,8 @@ public final class ConfigLoader {
 
     /** The name of the latest source, if it holds arguments. These may be added one by one. */
     private @Nullable String argumentSource;
+
+    private @Nullable Function<String, TlsOptions> bundles;
 
     ConfigLoader() {}
 
@@ -178,6 +182,24 @@ public final class ConfigLoader {
     }
 
     /**
+     * Sets how the name in a {@code tls.bundle} key is looked up. The Spring Boot starter calls it.
+     *
+     * @param lookup throws {@link IllegalArgumentException} for an unknown name
+     * @since 0.12
+     */
+    public ConfigLoader tlsBundles(Function<String, TlsOptions> lookup) {
+        bundles = lookup;
+        return this;
+    }
+
+    private Setting withBundle(KeyName key, Setting setting) {
+        return bundles == null || !key.name().endsWith("tls.bundle")
+                ? setting
+                : new Setting(
+                        setting.key(), new TlsBundle(setting.value(), bundles), setting.source());
+    }
+
+    /**
      * Parses the values in effect. May resolve host names, but opens no storage and binds no port.
      *
      * @throws IllegalArgumentException if a required key is missing or a value is invalid
@@ -191,7 +213,7 @@ public final class ConfigLoader {
                             key.group().isEmpty()
                                     ? host
                                     : groups.computeIfAbsent(key.group(), group -> new TreeMap<>());
-                    scope.put(key.name(), setting);
+                    scope.put(key.name(), withBundle(key, setting));
                 });
         Map<String, Setting> clearedKeys = clearedByKey();
         guards.checkHost(host, clearedKeys);
@@ -206,7 +228,7 @@ public final class ConfigLoader {
      */
     public RaftClient.Builder loadClient() {
         Map<String, Setting> byKey = new TreeMap<>();
-        settings.forEach((key, setting) -> byKey.put(key.name(), setting));
+        settings.forEach((key, setting) -> byKey.put(key.name(), withBundle(key, setting)));
         Map<String, Setting> clearedKeys = clearedByKey();
         guards.checkClient(byKey, clearedKeys);
         new ClearedKeys(byKey, clearedKeys).removeDependents();

@@ -21,12 +21,15 @@ final class EmptiedGuards {
     private static Map<String, List<String>> guards() {
         Map<String, List<String>> guards = new TreeMap<>();
         guards.put("transport.listed-peers-only", List.of());
+        guards.put(TransportConfig.NAMING, List.of());
         for (String tls : List.of("tls.", "admin.tls.", "client.tls.", "client-server.tls.")) {
-            guards.put(tls + "certificate", List.of(tls + "key-store"));
-            guards.put(tls + "key", List.of(tls + "key-store", tls + "certificate"));
-            guards.put(tls + "key-store", List.of(tls + "certificate"));
-            guards.put(tls + "trusted", List.of(tls + "trust-store"));
-            guards.put(tls + "trust-store", List.of(tls + "trusted"));
+            String bundle = tls + "bundle";
+            guards.put(tls + "certificate", List.of(tls + "key-store", bundle));
+            guards.put(tls + "key", List.of(tls + "key-store", tls + "certificate", bundle));
+            guards.put(tls + "key-store", List.of(tls + "certificate", bundle));
+            guards.put(tls + "trusted", List.of(tls + "trust-store", bundle));
+            guards.put(tls + "trust-store", List.of(tls + "trusted", bundle));
+            guards.put(bundle, List.of(tls + "certificate", tls + "key-store"));
         }
         return guards;
     }

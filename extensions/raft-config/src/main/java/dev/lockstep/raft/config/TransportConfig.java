@@ -1,6 +1,7 @@
 package dev.lockstep.raft.config;
 
 import dev.lockstep.raft.model.PeerAddress;
+import dev.lockstep.raft.transport.netty.CertificateNaming;
 import dev.lockstep.raft.transport.netty.NettyOptions;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.TlsMigration;
@@ -9,7 +10,6 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +22,8 @@ record TransportConfig(
         NettyOptions options, @Nullable TlsOptions tls, @Nullable TlsMigration migration) {
     static final String MIGRATION = "tls-migration";
     static final String PLAINTEXT = "transport.plaintext";
+    static final String NAMING = "transport.certificate-naming";
+    private static final String BUNDLE = "tls.bundle";
     private static final String KEY_STORE = "tls.key-store";
     private static final String TRUST_STORE = "tls.trust-store";
 
@@ -57,8 +59,22 @@ record TransportConfig(
         if (plaintext && migration == null) {
             throw conflict(settings, PLAINTEXT, tlsKey);
         }
-        TlsOptions tls = settings.apply(Keys.TLS, credentials(settings));
+        TlsOptions tls =
+                settings.apply(Keys.TLS, credentials(settings, true))
+                        .withNaming(
+                                settings.get(
+                                        NAMING,
+                                        value -> naming(value, peers),
+                                        CertificateNaming.ALTERNATIVE_NAMES));
         return new TransportConfig(options, tls, plaintext ? migration : null);
+    }
+
+    private static CertificateNaming naming(Object value, List<PeerAddress> peers) {
+        return switch (Values.text(value)) {
+            case "node" -> CertificateNaming.ALTERNATIVE_NAMES;
+            case "host" -> CertificateNaming.listedHosts(peers);
+            default -> throw new IllegalArgumentException("use node or host");
+        };
     }
 
     /** Returns the step, which applies to each port or client with both TLS and plaintext. */
@@ -100,7 +116,7 @@ record TransportConfig(
      */
     private static boolean filesAreCleared(Settings settings) {
         List<String> files =
-                Stream.of("tls.certificate", "tls.key", "tls.trusted", KEY_STORE, TRUST_STORE)
+                ClearedKeys.files("tls.").stream()
                         .filter(settings::has)
                         .map(key -> settings.require(key).value().toString())
                         .toList();
@@ -116,17 +132,25 @@ record TransportConfig(
                 : NettyTransport.migrating(tls, options, migration);
     }
 
-    static TlsOptions credentials(Settings settings) {
+    /**
+     * Reads the sources of a certificate and of CAs.
+     *
+     * @param needsTrust whether the other side's certificate is verified
+     */
+    static TlsOptions credentials(Settings settings, boolean needsTrust) {
+        checkStore(settings, BUNDLE, "tls.certificate", "tls.key", KEY_STORE);
         checkStore(settings, KEY_STORE, "tls.certificate", "tls.key");
         checkStore(settings, TRUST_STORE, "tls.trusted");
         String trust = settings.has(TRUST_STORE) ? TRUST_STORE : "tls.trusted";
         TlsOptions tls;
-        if (settings.has(KEY_STORE)) {
+        if (settings.has(BUNDLE)) {
+            tls = settings.require(BUNDLE).as(TlsBundle::optionsOf);
+        } else if (settings.has(KEY_STORE)) {
             tls = TlsOptions.pkcs12(path(settings, KEY_STORE), password(settings, KEY_STORE));
-        } else if (settings.has("tls.certificate") && settings.has(trust)) {
+        } else if (settings.has("tls.certificate") && (settings.has(trust) || !needsTrust)) {
             Path certificate = path(settings, "tls.certificate");
             Path key = settings.get("tls.key", Values::path, certificate);
-            tls = TlsOptions.of(certificate, key, path(settings, trust));
+            tls = TlsOptions.ofServer(certificate, key);
         } else {
             throw new IllegalArgumentException(
                     "TLS is incomplete: tls.certificate, tls.key and tls.trusted belong together."

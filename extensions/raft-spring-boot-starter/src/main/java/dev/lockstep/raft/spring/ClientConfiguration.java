@@ -9,6 +9,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.SearchStrategy;
+import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
@@ -24,11 +25,16 @@ final class ClientConfiguration {
 
     @Bean
     RaftClient lockstepClient(
-            ConfigurableEnvironment environment, List<RaftClientCustomizer> customizers) {
+            ConfigurableEnvironment environment,
+            ObjectProvider<SslBundles> bundles,
+            List<RaftClientCustomizer> customizers) {
         LOG.info("lockstep.client.seeds is set: running as a remote client, not as a member");
         EnvironmentSettings settings = new EnvironmentSettings(environment);
         SingleNode.checkAddresses(settings, "client.seeds");
-        RaftClient.Builder builder = settings.addTo(HostConfig.loader()).loadClient();
+        RaftClient.Builder builder =
+                settings.addTo(HostConfig.loader())
+                        .tlsBundles(BundleStores.in(bundles))
+                        .loadClient();
         customizers.forEach(customizer -> customizer.customize(builder));
         return builder.build();
     }

@@ -22,6 +22,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.SearchStrategy;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
@@ -77,6 +78,7 @@ final class ShardsConfiguration {
     @Bean
     ShardSets lockstepShardSets(
             ConfigurableEnvironment environment,
+            ObjectProvider<SslBundles> bundles,
             RaftHost host,
             Optional<ClientServer> server,
             List<RaftClientCustomizer> customizers,
@@ -90,7 +92,8 @@ final class ShardsConfiguration {
                         .join();
             }
         }
-        RaftClient client = alone ? null : connect(environment, server.orElseThrow(), customizers);
+        RaftClient client =
+                alone ? null : connect(environment, bundles, server.orElseThrow(), customizers);
         Function<String, GroupClient> plain =
                 client == null ? group -> local(host, group) : client::group;
         MicrometerTracing tracer = tracing.getIfUnique();
@@ -126,6 +129,7 @@ final class ShardsConfiguration {
     /** Uses the keys under {@code client}, with defaults that this host's own server accepts. */
     private static RaftClient connect(
             ConfigurableEnvironment environment,
+            ObjectProvider<SslBundles> bundles,
             ClientServer server,
             List<RaftClientCustomizer> customizers) {
         EnvironmentSettings settings = new EnvironmentSettings(environment);
@@ -137,7 +141,9 @@ final class ShardsConfiguration {
                             + " client of that port; set lockstep.client.tls.* too");
         }
         ConfigLoader loader =
-                settings.addTo(HostConfig.loader()).map(Map.of("client.seeds", server.address()));
+                settings.addTo(HostConfig.loader())
+                        .tlsBundles(BundleStores.in(bundles))
+                        .map(Map.of("client.seeds", server.address()));
         Binder binder = Binder.get(environment);
         if (!settings.has("client.plaintext")
                 && (!settings.hasTls("client") || settings.has("tls-migration"))) {

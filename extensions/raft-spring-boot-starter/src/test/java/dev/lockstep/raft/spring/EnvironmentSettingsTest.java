@@ -62,7 +62,7 @@ class EnvironmentSettingsTest {
     }
 
     private HostConfig load() {
-        return SingleNode.loadOrDefault(new EnvironmentSettings(environment));
+        return SingleNode.loadOrDefault(new EnvironmentSettings(environment), HostConfig.loader());
     }
 
     @Test
@@ -196,7 +196,7 @@ class EnvironmentSettingsTest {
         environment.getPropertySources().remove("yaml");
         assertThat(load().node().value()).isEqualTo("single-node");
         override("profile", "lockstep.join", "true");
-        assertThatThrownBy(() -> new MemberConfiguration(environment))
+        assertThatThrownBy(() -> new MemberConfiguration(environment, null))
                 .hasMessageContaining("no cluster to join");
     }
 
@@ -294,7 +294,7 @@ class EnvironmentSettingsTest {
                     assertThatThrownBy(
                                     () ->
                                             new ClientConfiguration()
-                                                    .lockstepClient(environment, List.of()))
+                                                    .lockstepClient(environment, null, List.of()))
                             .hasMessageContaining("variable is not set");
                 });
     }

@@ -2,6 +2,7 @@ package dev.lockstep.raft.transport.netty;
 
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.transport.netty.tls.AlternativeNames;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -26,6 +27,18 @@ public interface CertificateNaming {
                 return names.contains("DNS:" + node)
                         || names.contains("URI:lockstep://" + cluster + "/" + node);
             };
+
+    /**
+     * Accepts a certificate for the DNS name or IP address at which a node is listed, in any letter
+     * case. It accepts no wildcard, no unlisted node, and no certificate for the hosts of two
+     * nodes.
+     *
+     * @throws IllegalArgumentException if two nodes share a host
+     * @since 0.12
+     */
+    static CertificateNaming listedHosts(List<PeerAddress> peers) {
+        return ListedHosts.of(peers);
+    }
 
     /**
      * Returns whether the certificate identifies the node.

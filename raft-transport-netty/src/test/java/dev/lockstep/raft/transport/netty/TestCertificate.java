@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.Date;
+import java.util.stream.Stream;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
@@ -31,6 +32,11 @@ public record TestCertificate(KeyPair keys, X509Certificate certificate) {
         return create(this, "intermediate", "EC", days, true);
     }
 
+    /** Issues another certificate for the name and the key of an intermediate. */
+    public X509Certificate reissue(TestCertificate intermediate) throws Exception {
+        return create(this, intermediate.keys, "intermediate", 100, true).certificate;
+    }
+
     public TestCertificate issue(String node, String algorithm, KeyPurposeId... usages)
             throws Exception {
         return create(this, node, algorithm, 30, false, usages);
@@ -44,7 +50,23 @@ public record TestCertificate(KeyPair keys, X509Certificate certificate) {
             boolean ca,
             KeyPurposeId... usages)
             throws Exception {
-        KeyPair keys = KeyPairGenerator.getInstance(algorithm).generateKeyPair();
+        return create(
+                issuer,
+                KeyPairGenerator.getInstance(algorithm).generateKeyPair(),
+                name,
+                days,
+                ca,
+                usages);
+    }
+
+    private static TestCertificate create(
+            TestCertificate issuer,
+            KeyPair keys,
+            String name,
+            int days,
+            boolean ca,
+            KeyPurposeId... usages)
+            throws Exception {
         X500Name subject = new X500Name("CN=" + name);
         Instant end = Instant.now().plus(Duration.ofDays(days));
         var builder =
@@ -62,7 +84,10 @@ public record TestCertificate(KeyPair keys, X509Certificate certificate) {
         builder.addExtension(
                 Extension.subjectAlternativeName,
                 false,
-                new GeneralNames(new GeneralName(GeneralName.dNSName, name)));
+                new GeneralNames(
+                        Stream.of(name.split(" "))
+                                .map(each -> new GeneralName(GeneralName.dNSName, each))
+                                .toArray(GeneralName[]::new)));
         if (usages.length > 0) {
             builder.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(usages));
         }

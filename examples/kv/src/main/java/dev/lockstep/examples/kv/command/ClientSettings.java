@@ -2,7 +2,7 @@ package dev.lockstep.examples.kv.command;
 
 import dev.lockstep.examples.kv.notification.EventClasses;
 import dev.lockstep.examples.kv.protocol.Password;
-import io.netty.handler.ssl.SslContext;
+import dev.lockstep.raft.transport.netty.ServerTls;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ClientSettings(
         @Nullable Password password,
-        @Nullable SslContext tls,
+        @Nullable ServerTls tls,
         @Nullable EventClasses notifications) {
     public static final ClientSettings DEFAULTS = new ClientSettings(null, null, null);
 }

@@ -12,6 +12,7 @@ import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.FileDescriptors;
 import dev.lockstep.raft.spi.MemoryBudget;
+import dev.lockstep.raft.transport.netty.ServerTls;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -34,7 +35,7 @@ import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.timeout.IdleStateHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
@@ -265,7 +266,7 @@ public final class KvServer implements AutoCloseable {
                             });
             serverContext.requests().addConnections(1);
             int clients = serverContext.clients().incrementAndGet();
-            SslContext tls = serverContext.settings().tls();
+            ServerTls tls = serverContext.settings().tls();
             boolean hasDescriptor = FileDescriptors.admitConnection();
             if (!hasDescriptor) {
                 warnOfDescriptors();
@@ -275,7 +276,7 @@ public final class KvServer implements AutoCloseable {
                 return;
             }
             if (tls != null) {
-                channel.pipeline().addLast(tls.newHandler(channel.alloc()));
+                channel.pipeline().addLast(new SslHandler(tls.newEngine()));
             }
             if (!hasDescriptor
                     || clients > Math.min(MAX_CLIENTS, serverContext.requests().maxConnections())) {

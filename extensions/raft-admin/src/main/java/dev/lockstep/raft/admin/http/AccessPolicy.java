@@ -72,7 +72,7 @@ public final class AccessPolicy {
     }
 
     private @Nullable String certificate(@Nullable SslHandler ssl) {
-        X509Certificate[] chain = ClientTrust.chainOf(ssl);
+        X509Certificate[] chain = ClientTrust.chainOf(ssl, tls);
         return chain == null || ClientPortTls.trusts(clientAuthorities.get(), chain)
                 ? null
                 : "certificate " + chain[0].getSubjectX500Principal().getName();

@@ -26,18 +26,23 @@ final class ClientTrust {
         checkedAuthorities = tls == null ? List.of() : tls.trusted();
     }
 
-    /** Records the certificate, if any, that the client has presented. */
+    /** Records the trusted certificate, if any, that the client has presented. */
     synchronized void watch(@Nullable SslHandler ssl) {
-        chain = chainOf(ssl);
+        chain = chainOf(ssl, tls);
     }
 
-    static X509Certificate @Nullable [] chainOf(@Nullable SslHandler ssl) {
+    /** The handshake accepts any certificate. One that is not trusted counts as none. */
+    static X509Certificate @Nullable [] chainOf(
+            @Nullable SslHandler ssl, @Nullable ClientPortTls tls) {
+        if (ssl == null || tls == null) {
+            return null;
+        }
         try {
-            return ssl == null
-                    ? null
-                    : Stream.of(ssl.engine().getSession().getPeerCertificates())
+            X509Certificate[] chain =
+                    Stream.of(ssl.engine().getSession().getPeerCertificates())
                             .map(X509Certificate.class::cast)
                             .toArray(X509Certificate[]::new);
+            return tls.identifies(chain) ? chain : null;
         } catch (SSLPeerUnverifiedException noCertificate) {
             return null;
         }

@@ -151,8 +151,13 @@ public final class AdminApi implements AutoCloseable {
      *
      * @param recorder a recorder that already receives the host's events and metrics
      * @param tls the endpoint's credentials, whose CAs verify other endpoints; null without TLS
+     * @param admitsCertificates whether a client certificate takes the place of a token
      */
-    public AdminApi(RaftHost host, ActivityRecorder recorder, @Nullable ClientPortTls tls) {
+    public AdminApi(
+            RaftHost host,
+            ActivityRecorder recorder,
+            @Nullable ClientPortTls tls,
+            boolean admitsCertificates) {
         this.host = host;
         host.groups().forEach(recorder::adopt);
         peers =
@@ -180,7 +185,8 @@ public final class AdminApi implements AutoCloseable {
         coordination = new CoordinationApi(host, operations, executor);
         registrations.add(host.reportFindings(comparisons));
         if (tls != null) {
-            registrations.add(host.reportCertificates(() -> tls.certificates("admin")));
+            registrations.add(
+                    host.reportCertificates(() -> tls.certificates("admin", admitsCertificates)));
         }
     }
 

@@ -104,7 +104,7 @@ class AdminApiTest {
                                             .withSegmentBytes(4 << 20))
                             .transport(NettyTransport.plaintext())
                             .start();
-            Node node = new Node(host, new AdminApi(host, recorder, null));
+            Node node = new Node(host, new AdminApi(host, recorder, null, false));
             nodes.put(name, node);
             host.open("g", new Echo())
                     .addListener(

@@ -9,16 +9,16 @@ import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +37,7 @@ public final class ClientPortTls {
     private final Loader loader;
     private final TlsSettings settings;
     private volatile Loaded current;
+    private @Nullable String lastFailure; // guarded by this
 
     private ClientPortTls(TlsSettings settings, Loader loader) throws IOException {
         this.settings = settings;
@@ -52,35 +53,53 @@ public final class ClientPortTls {
      */
     public static ClientPortTls forServer(KeySources sources, @Nullable String trustKeys)
             throws IOException {
-        return withKey(sources, trustKeys, Credentials::accepting);
+        return withKey(sources, trustKeys, Credentials::accepting, false);
+    }
+
+    /**
+     * Like {@link #forServer}, but a handshake succeeds whatever certificate the client presents.
+     * The port must ask {@link #identifies} before it relies on one.
+     */
+    public static ClientPortTls forOpenServer(KeySources sources, @Nullable String trustKeys)
+            throws IOException {
+        return withKey(sources, trustKeys, Credentials::accepting, true);
     }
 
     public static ClientPortTls forClient(KeySources sources) throws IOException {
-        return withKey(sources, null, Credentials::dialling);
+        if (!sources.hasTrust()) {
+            throw new IOException(
+                    "a client needs the hosts' CAs. Set client.tls.trusted, or call TlsOptions.withTrusted");
+        }
+        return sources.hasKey()
+                ? withKey(sources, null, Credentials::dialling, false)
+                : forAnonymousClient(sources);
     }
 
-    /** Creates the credentials of a client that has no certificate and trusts a PEM file. */
+    /** Creates the credentials of a client that has no certificate. */
     public static ClientPortTls forAnonymousClient(KeySources sources) throws IOException {
-        Path trustedPem = sources.trusted();
         TlsSettings settings = sources.settings();
         return new ClientPortTls(
                 settings,
                 previous -> {
                     try {
                         List<X509Certificate> trusted =
-                                Pem.certificates(Files.readAllBytes(trustedPem));
+                                KeyMaterial.readTrusted(sources, List.of(), new HashMap<>());
                         return previous != null && previous.source.equals(trusted)
                                 ? previous
                                 : new Loaded(
                                         trusted, Credentials.anonymous(trusted, settings), trusted);
                     } catch (GeneralSecurityException | IOException e) {
-                        throw new IOException(trustedPem + " can't be used: " + e, e);
+                        throw new IOException(
+                                KeyMaterial.trustSource(sources) + " can't be used: " + e, e);
                     }
                 });
     }
 
     private static ClientPortTls withKey(
-            KeySources sources, @Nullable String trustKeys, Function<Credentials, SslContext> side)
+            KeySources sources,
+            @Nullable String trustKeys,
+            Function<Credentials, SslContext> side,
+            boolean defersClients)
             throws IOException {
         TlsSettings settings = sources.settings();
         return new ClientPortTls(
@@ -109,7 +128,8 @@ public final class ClientPortTls {
                                             next,
                                             next.trusted(),
                                             settings,
-                                            SslContext.defaultServerProvider())),
+                                            SslContext.defaultServerProvider(),
+                                            defersClients)),
                             next.trusted());
                 });
     }
@@ -123,9 +143,27 @@ public final class ClientPortTls {
         return current.source instanceof KeyMaterial material ? material.chain() : List.of();
     }
 
-    /** Returns the certificates now in use, under the port's name. */
-    public PortCertificates certificates(String port) {
-        return new PortCertificates(port, chain(), trusted());
+    /**
+     * Returns the certificates now in use, under the port's name.
+     *
+     * @param admits whether the CAs admit clients. Otherwise only the port's own CA is in use
+     */
+    public PortCertificates certificates(String port, boolean admits) {
+        List<X509Certificate> chain = chain();
+        return new PortCertificates(
+                port,
+                chain,
+                trusted().stream()
+                        .filter(
+                                ca ->
+                                        admits
+                                                || chain.stream()
+                                                        .anyMatch(
+                                                                each ->
+                                                                        CertificateChains
+                                                                                .isIssuedBy(
+                                                                                        each, ca)))
+                        .toList());
     }
 
     /** Returns the CAs that are now trusted. */
@@ -135,7 +173,14 @@ public final class ClientPortTls {
 
     /** Returns whether the current CAs may identify clients, which a key store's issuer may not. */
     public boolean identifiesClients() {
-        return current.source instanceof KeyMaterial material && material.impliedIssuer() == null;
+        return current.source instanceof KeyMaterial material
+                && material.impliedIssuer() == null
+                && !material.trusted().isEmpty();
+    }
+
+    /** Returns whether the current CAs identify the client that has presented a chain. */
+    public boolean identifies(X509Certificate[] chain) {
+        return identifiesClients() && trusts(current.trusted, chain);
     }
 
     /** Returns whether any of these CAs vouches for a client's chain, which must not be empty. */
@@ -152,22 +197,33 @@ public final class ClientPortTls {
         }
     }
 
-    /** Creates a JDK context that trusts the current CAs and presents no certificate. */
+    /** Creates a JDK context that trusts the current CAs, or else the JDK's, and has no key. */
     public SSLContext trustOnlyContext() throws GeneralSecurityException, IOException {
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(null, PemContext.trust(current.trusted), null);
+        List<X509Certificate> trusted = current.trusted;
+        context.init(null, trusted.isEmpty() ? null : PemContext.trust(trusted), null);
         return context;
     }
 
-    /** Reloads changed credentials, and logs a failure. May block on disk I/O. */
+    /** Reloads changed credentials, and logs each new failure. May block on disk I/O. */
     public synchronized void reload() {
         try {
             current = loader.load(current);
+            lastFailure = null;
         } catch (IOException | RuntimeException e) {
-            TransportLog.LOG.error(
-                    "TLS reload for client connections failed; keeping the current credentials: {}",
-                    e.getMessage());
+            String failure = String.valueOf(e.getMessage());
+            if (!failure.equals(lastFailure)) {
+                TransportLog.LOG.error(
+                        "TLS reload for client connections failed; keeping the current credentials: {}",
+                        failure);
+            }
+            lastFailure = failure;
         }
+    }
+
+    /** Creates an engine, which the caller must release. */
+    public SSLEngine newEngine() {
+        return current.context.newEngine(BoundedAllocator.SHARED);
     }
 
     /** Creates a handler that has no handshake timeout of its own. */

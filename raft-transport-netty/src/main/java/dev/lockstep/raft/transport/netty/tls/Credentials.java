@@ -27,6 +27,17 @@ record Credentials(SslContext accepting, SslContext dialling, KeyMaterial materi
             TlsSettings settings,
             SslProvider preferred)
             throws IOException {
+        return of(material, trusted, settings, preferred, false);
+    }
+
+    /** Builds contexts that, if {@code defersClients}, leave a client's chain unchecked. */
+    static Credentials of(
+            KeyMaterial material,
+            List<X509Certificate> trusted,
+            TlsSettings settings,
+            SslProvider preferred,
+            boolean defersClients)
+            throws IOException {
         // Netty's BoringSSL binding ignores a choice of TLS 1.3 suites and has no EdDSA.
         SslProvider provider =
                 settings.ciphers().isEmpty() && !material.usesEdDsa() ? preferred : SslProvider.JDK;
@@ -35,7 +46,8 @@ record Credentials(SslContext accepting, SslContext dialling, KeyMaterial materi
                 SslContextBuilder.forServer(material.key(), chain).clientAuth(ClientAuth.REQUIRE);
         SslContextBuilder client = client().keyManager(material.key(), chain);
         try {
-            PeerTrustManager trust = new PeerTrustManager(trusted.toArray(X509Certificate[]::new));
+            PeerTrustManager trust =
+                    new PeerTrustManager(trusted.toArray(X509Certificate[]::new), defersClients);
             return new Credentials(
                     context(server, trust, settings, provider),
                     context(client, trust, settings, provider),
@@ -50,7 +62,7 @@ record Credentials(SslContext accepting, SslContext dialling, KeyMaterial materi
             throws IOException, GeneralSecurityException {
         return context(
                 client(),
-                new PeerTrustManager(trusted.toArray(X509Certificate[]::new)),
+                new PeerTrustManager(trusted.toArray(X509Certificate[]::new), false),
                 settings,
                 SslProvider.JDK);
     }

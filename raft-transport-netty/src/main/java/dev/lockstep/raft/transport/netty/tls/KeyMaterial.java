@@ -41,8 +41,10 @@ record KeyMaterial(
     static KeyMaterial read(KeySources sources) throws IOException {
         Map<Path, byte[]> files = new HashMap<>(); // one version of a file that has several roles
         KeySources.Store keys = sources.keyStore();
-        KeySources.Store trust = sources.trustStore();
         String source = certificateSource(sources);
+        if (!sources.hasKey()) {
+            throw new IOException("a port needs a certificate and its key, but only CAs are given");
+        }
         try {
             KeyPair pair;
             List<X509Certificate> certificates;
@@ -59,23 +61,8 @@ record KeyMaterial(
                 pair = new KeyPair(entry.getCertificate().getPublicKey(), entry.getPrivateKey());
             }
             List<X509Certificate> chain = CertificateChains.ordered(pair.getPublic(), certificates);
-            source =
-                    trust != null && trust.loaded != null
-                            ? "the KeyStore of trusted CAs"
-                            : sources.trusted().toString();
-            List<X509Certificate> trusted;
-            if (trust == null) {
-                trusted = Pem.certificates(bytes(sources.trusted(), files));
-            } else {
-                boolean sameStore =
-                        keys != null
-                                && Objects.equals(keys.loaded, trust.loaded)
-                                && sources.trusted().equals(sources.certificate());
-                trusted =
-                        KeyStores.trusted(
-                                open(trust, sources.trusted(), files),
-                                sameStore ? chain : List.of());
-            }
+            source = trustSource(sources);
+            List<X509Certificate> trusted = readTrusted(sources, chain, files);
             return new KeyMaterial(
                     pair.getPrivate(),
                     chain,
@@ -89,6 +76,31 @@ record KeyMaterial(
             // The JDK's parsers report some corrupt input with unchecked exceptions.
             throw new IOException(source + " can't be used: " + e.getMessage(), e);
         }
+    }
+
+    static List<X509Certificate> readTrusted(
+            KeySources sources, List<X509Certificate> chain, Map<Path, byte[]> files)
+            throws IOException, GeneralSecurityException {
+        KeySources.Store keys = sources.keyStore();
+        KeySources.Store trust = sources.trustStore();
+        if (trust == null) {
+            return sources.hasTrust()
+                    ? Pem.certificates(bytes(sources.trusted(), files))
+                    : List.of();
+        }
+        boolean sameStore =
+                keys != null
+                        && Objects.equals(keys.loaded, trust.loaded)
+                        && sources.trusted().equals(sources.certificate());
+        return KeyStores.trusted(
+                open(trust, sources.trusted(), files), sameStore ? chain : List.of());
+    }
+
+    static String trustSource(KeySources sources) {
+        KeySources.Store trust = sources.trustStore();
+        return trust != null && trust.loaded != null
+                ? "the KeyStore of trusted CAs"
+                : sources.trusted().toString();
     }
 
     /** A self-signed certificate is not its own issuer here: only its key can issue others. */
@@ -110,7 +122,11 @@ record KeyMaterial(
      * @param keys the prefix of the port's configuration keys
      */
     KeyMaterial requireNamedTrust(String keys) throws IOException {
-        if (impliedIssuer == null) {
+        if (trusted.isEmpty()) {
+            throw new IOException(
+                    "no trusted CA is named, so no certificate could be verified. Set %strusted, or call TlsOptions.withTrusted"
+                            .formatted(keys));
+        } else if (impliedIssuer == null) {
             return this;
         }
         throw new IOException(

@@ -19,6 +19,14 @@ public record KeySources(
         @Nullable Store trustStore,
         boolean trustIsImplied,
         TlsSettings settings) {
+    boolean hasKey() {
+        return keyStore != null || !certificate.toString().isEmpty();
+    }
+
+    boolean hasTrust() {
+        return trustStore != null || !trusted.toString().isEmpty();
+    }
+
     /** How to open a key store. */
     public static final class Store {
         /** Null for a store in a file. */

@@ -17,8 +17,17 @@ import org.jspecify.annotations.Nullable;
 /** Wraps the JDK's PKIX trust manager, so that a refusal names the certificate. */
 final class PeerTrustManager extends X509ExtendedTrustManager {
     private final X509ExtendedTrustManager delegate;
+    private final boolean defersClients;
 
-    PeerTrustManager(X509Certificate[] authorities) throws GeneralSecurityException {
+    /**
+     * Creates a manager.
+     *
+     * @param defersClients whether a handshake accepts any client's chain, which the port then
+     *     checks itself
+     */
+    PeerTrustManager(X509Certificate[] authorities, boolean defersClients)
+            throws GeneralSecurityException {
+        this.defersClients = defersClients;
         try {
             KeyStore store = KeyStore.getInstance("PKCS12");
             store.load(null, null);
@@ -96,7 +105,9 @@ final class PeerTrustManager extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, @Nullable SSLEngine engine)
             throws CertificateException {
-        check(chain, () -> delegate.checkClientTrusted(chain, type, engine));
+        if (!defersClients) {
+            check(chain, () -> delegate.checkClientTrusted(chain, type, engine));
+        }
     }
 
     @Override

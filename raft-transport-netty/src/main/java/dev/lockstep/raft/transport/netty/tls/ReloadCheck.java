@@ -86,7 +86,7 @@ final class ReloadCheck {
         X509Certificate[] chain = material.chain().toArray(X509Certificate[]::new);
         try {
             PeerTrustManager trust =
-                    new PeerTrustManager(authorities.toArray(X509Certificate[]::new));
+                    new PeerTrustManager(authorities.toArray(X509Certificate[]::new), false);
             trust.checkClientTrusted(chain, "UNKNOWN"); // the authentication type of TLS 1.3
             trust.checkServerTrusted(chain, "UNKNOWN");
             return null;

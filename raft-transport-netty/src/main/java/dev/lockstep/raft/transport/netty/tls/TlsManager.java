@@ -142,7 +142,7 @@ public final class TlsManager {
                             + self.node()
                             + " of cluster "
                             + self.cluster()
-                            + ". Issue a certificate that names this node in its subjectAltName");
+                            + ". Issue a certificate that names this node in its subjectAltName. One for its host in peers needs transport.certificate-naming=host on all nodes, and must name no other node's host");
         }
         return Credentials.of(material, material.trusted(), settings, provider);
     }
@@ -247,7 +247,7 @@ public final class TlsManager {
                         + claimed.cluster()
                         + ", but "
                         + reason
-                        + ". Give each node its own valid certificate.");
+                        + ". Give each node its own valid certificate, and all nodes the same transport.certificate-naming.");
     }
 
     /**
