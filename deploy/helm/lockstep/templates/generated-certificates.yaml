@@ -10,10 +10,7 @@
   {{- $key := genPrivateKey "ecdsa" }}
   {{- $ca := buildCustomCert (get $data "ca.crt") (get $data "ca.key") }}
   {{- $issued := genSignedCertWithKey (include "lockstep.baseName" .) nil (splitList "," $names | compact) 3650 $ca $key }}
-  {{- /* The Redis port needs PKCS #8, which for a P-256 key is a constant header before Helm's SEC 1. */}}
-  {{- $pkcs8 := print (b64dec "MIGTAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBHk=") (regexReplaceAll "-.*-|\n" $key "" | b64dec) }}
-  {{- $pem := printf "-----BEGIN PRIVATE KEY-----\n%s\n-----END PRIVATE KEY-----\n" (b64enc $pkcs8 | wrapWith 64 "\n") }}
-  {{- $data = merge (dict "tls.crt" (b64enc $issued.Cert) "tls.key" (b64enc $pem) "names" (b64enc $names)) $data }}
+  {{- $data = merge (dict "tls.crt" (b64enc $issued.Cert) "tls.key" (b64enc $key) "names" (b64enc $names)) $data }}
 {{- end }}
 # An upgrade keeps the CA, and issues another certificate when the nodes change. No pod mounts the CA's key.
 apiVersion: v1
