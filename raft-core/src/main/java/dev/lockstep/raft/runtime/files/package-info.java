@@ -1,4 +1,4 @@
-/** File names and file operations that work on Windows and macOS as they do on Linux. */
+/** File names, operations and errors, handled alike on Linux, Windows and macOS. */
 @NullMarked
 package dev.lockstep.raft.runtime.files;
 

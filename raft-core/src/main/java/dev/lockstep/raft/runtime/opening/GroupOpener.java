@@ -17,6 +17,7 @@ import dev.lockstep.raft.runtime.apply.DurableStateOpener;
 import dev.lockstep.raft.runtime.apply.StoreCondition;
 import dev.lockstep.raft.runtime.apply.WitnessStateMachine;
 import dev.lockstep.raft.runtime.comparison.RecordedHash;
+import dev.lockstep.raft.runtime.files.DescriptorShortage;
 import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.logging.Loggers;
@@ -313,7 +314,7 @@ public final class GroupOpener {
             request.handle().context().view().storeFull(null, false);
             state.onFailure(
                     cause -> {
-                        if (ReplicaRestart.isShortage(cause)) {
+                        if (DescriptorShortage.isCauseOf(cause)) {
                             request.restart().accept(request);
                         }
                     });
@@ -335,7 +336,7 @@ public final class GroupOpener {
             }
         } catch (Throwable e) {
             JvmErrors.rethrowOutOfMemory(e);
-            if (ReplicaRestart.isShortage(e)) {
+            if (DescriptorShortage.isCauseOf(e)) {
                 ReplicaRestart.reportWait(request.handle().context(), e);
                 retryLater(request, () -> openState(found, stored, machine, request));
             } else {

@@ -4,11 +4,7 @@ import dev.lockstep.raft.runtime.apply.StoreCondition;
 import dev.lockstep.raft.runtime.group.GroupHandle;
 import dev.lockstep.raft.runtime.group.GroupLifecycle;
 import dev.lockstep.raft.runtime.logging.Loggers;
-import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.turn.GroupContext;
-import java.io.IOException;
-import java.util.Objects;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 
 /**
@@ -18,19 +14,10 @@ import org.slf4j.Logger;
  */
 final class ReplicaRestart {
     private static final Logger LOG = Loggers.of(ReplicaRestart.class);
-    private static final int MAX_CAUSES = 16;
     private static final String WAITS =
             "its store opens once a file descriptor is free. Raise the limit of open files";
 
     private ReplicaRestart() {}
-
-    /** Returns whether an I/O error in the chain of causes reports that no descriptor is free. */
-    static boolean isShortage(Throwable thrown) {
-        return Stream.iterate(thrown, Objects::nonNull, Throwable::getCause)
-                .limit(MAX_CAUSES)
-                .filter(IOException.class::isInstance)
-                .anyMatch(cause -> Throwables.text(cause).contains("Too many open files"));
-    }
 
     /** Says why a replica is still opening, in the log once, and as its lack of a leader. */
     static void reportWait(GroupContext context, Throwable cause) {

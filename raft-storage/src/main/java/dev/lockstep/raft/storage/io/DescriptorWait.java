@@ -1,10 +1,8 @@
 package dev.lockstep.raft.storage.io;
 
+import dev.lockstep.raft.runtime.files.DescriptorShortage;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
-import java.nio.file.FileSystemException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -19,7 +17,6 @@ final class DescriptorWait {
     private static final Logger LOG = Loggers.of(DescriptorWait.class);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final int ATTEMPTS_PER_WARNING = 1500;
-    private static final Path PROBE = Path.of("/dev/null");
     private static final String REMEDY =
             "The disk is not at fault and no data is lost. Close files or sockets in the process,"
                     + " or raise its limit (ulimit -n).";
@@ -34,6 +31,7 @@ final class DescriptorWait {
 
     DescriptorWait(Path directory) {
         this.directory = directory;
+        DescriptorShortage.load();
     }
 
     /** Makes later shortages wait. Until then they fail, so that a start cannot hang. */
@@ -50,7 +48,7 @@ final class DescriptorWait {
                 }
                 return opened;
             } catch (IOException e) {
-                if (!isShortage(e)) {
+                if (!DescriptorShortage.isCauseOf(e)) {
                     throw e;
                 }
                 if (!enabled || Thread.currentThread().isInterrupted()) {
@@ -66,32 +64,6 @@ final class DescriptorWait {
                 }
                 LockSupport.parkNanos(RETRY_NANOS);
             }
-        }
-    }
-
-    /**
-     * Java exposes only a localized message, and reports a mount table that it could not open as a
-     * missing mount point. For an unknown message, opening another file decides.
-     */
-    static boolean isShortage(IOException e) {
-        if (e.getClass() != IOException.class && e.getClass() != FileSystemException.class) {
-            return false;
-        }
-        // A file's name must not be mistaken for the reason.
-        String reason =
-                String.valueOf(
-                        e instanceof FileSystemException named
-                                ? named.getReason()
-                                : e.getMessage());
-        if (reason.startsWith("Too many open files")
-                || reason.startsWith("No file descriptors available")) { // musl
-            return true;
-        }
-        try {
-            FileChannel.open(PROBE).close();
-            return false;
-        } catch (IOException probe) {
-            return probe.getClass() == FileSystemException.class && Files.exists(PROBE);
         }
     }
 }

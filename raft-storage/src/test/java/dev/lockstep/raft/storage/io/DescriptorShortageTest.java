@@ -6,8 +6,6 @@ import dev.lockstep.raft.storage.disk.Disk;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.FileSystemException;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,15 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
 class DescriptorShortageTest {
-    @Test
-    void otherFailuresAreNotTreatedAsAShortage() {
-        String name = "Too many open files";
-        assertThat(DescriptorWait.isShortage(new FileSystemException("f", null, name))).isTrue();
-        assertThat(DescriptorWait.isShortage(new NoSuchFileException(name))).isFalse();
-        assertThat(DescriptorWait.isShortage(new FileSystemException(name, null, "I/O error")))
-                .isFalse();
-    }
-
     @Test
     @EnabledOnOs(OS.LINUX)
     @Tag("slow")

@@ -32,6 +32,7 @@ class DescriptorShortageTest {
     private final List<RaftGroup> groups = new ArrayList<>();
     private RaftCluster cluster;
     private Set<String> failing = Set.of();
+    private String error = SHORTAGE;
     private RuntimeException thrownByApply;
 
     /** Loses its unsynced commits when it is opened, and stays broken until then. */
@@ -46,7 +47,7 @@ class DescriptorShortageTest {
         private void need(String call) throws IOException {
             isBroken |= failing.contains(call);
             if (isBroken) {
-                throw new IOException(SHORTAGE);
+                throw new IOException(error);
             }
         }
 
@@ -69,7 +70,7 @@ class DescriptorShortageTest {
             if (thrownByApply != null) {
                 throw thrownByApply;
             } else if (failing.contains("apply")) {
-                throw new UncheckedIOException(new IOException(SHORTAGE));
+                throw new UncheckedIOException(new IOException(error));
             }
             return Payload.of(++count);
         }
@@ -152,6 +153,24 @@ class DescriptorShortageTest {
             assertThat(cluster.join(group.read(Payload.EMPTY))).isEqualTo(Payload.of(4));
         }
         assertThat(halts).isEmpty();
+    }
+
+    @Test
+    void replicaResumesOnMusl() {
+        error = "/data/000012.sst: No file descriptors available";
+        replicaResumesWithEveryWrite(1, "commit");
+    }
+
+    @Test
+    void diskErrorHaltsThoughTheFileNameQuotesTheText() {
+        start(1);
+        error = "/data/Too many open files/000012.sst: Input/output error";
+        failing = Set.of("commit");
+
+        var unused = groups.getFirst().propose(Payload.EMPTY);
+        cluster.pass(Duration.ofSeconds(1));
+
+        assertThat(halts).extracting(Fault::code).containsExactly(Fault.Code.STATE_MACHINE_FAILED);
     }
 
     @Test
