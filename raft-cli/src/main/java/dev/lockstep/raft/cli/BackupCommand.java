@@ -41,7 +41,7 @@ import picocli.CommandLine.Parameters;
         description = {
             "Saves every write acknowledged so far to a verified file.",
             "Run it again to complete a set of which some groups failed.",
-            "Restore it with 'lockstep storage restore'."
+            "To restore it, see 'lockstep storage help restore'."
         })
 final class BackupCommand implements Callable<Integer> {
     /** The number of backups that an endpoint sends at once. */

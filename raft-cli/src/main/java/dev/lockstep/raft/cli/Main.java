@@ -16,6 +16,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.runtime.options.OptionText;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -113,6 +114,17 @@ public final class Main {
             out.flush();
             err.flush();
         }
+    }
+
+    /**
+     * Parses a command without running it.
+     *
+     * @throws ParameterException if the arguments are not valid
+     */
+    static CommandLine.ParseResult parse(String... arguments) {
+        String[] words = expandHelp(arguments);
+        PrintWriter nowhere = new PrintWriter(Writer.nullWriter());
+        return commandLine(Map.of(), new Output(nowhere, nowhere, false), words).parseArgs(words);
     }
 
     /** Turns {@code help members add} and {@code storage help cut} into {@code ... --help}. */

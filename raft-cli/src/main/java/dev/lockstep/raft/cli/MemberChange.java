@@ -82,6 +82,8 @@ final class MemberChange {
                     node
                             + " is a member but has lost data; run 'lockstep members replace "
                             + node
+                            + " --group "
+                            + group
                             + "'");
         }
     }
@@ -106,7 +108,9 @@ final class MemberChange {
                         Exit.REFUSED,
                         "no voter was removed, because another change has taken the vote of "
                                 + node
-                                + "; see 'lockstep members list'");
+                                + "; see 'lockstep members list --group "
+                                + group
+                                + "'");
             }
         }
         List<String> others =
@@ -364,7 +368,8 @@ final class MemberChange {
     private void requireMember(String node) {
         if (!isMember(node)) {
             throw new CommandException(
-                    Exit.REFUSED, node + " is not a member; see 'lockstep members list'");
+                    Exit.REFUSED,
+                    node + " is not a member; see 'lockstep members list --group " + group + "'");
         }
     }
 

@@ -202,7 +202,8 @@ final class OptionsCommand implements Runnable {
                                     ? ""
                                     : ". The change is in effect on "
                                             + String.join(", ", done)
-                                            + "; repeat the command, or undo it with 'lockstep options reset'"));
+                                            + "; repeat the command, or undo it with 'lockstep"
+                                            + " options reset KEY'"));
         }
     }
 }

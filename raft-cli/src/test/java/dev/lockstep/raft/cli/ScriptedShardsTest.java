@@ -55,7 +55,7 @@ class ScriptedShardsTest {
     @Tag("slow")
     void settledStatusFromBeforeTheListIsNotASuccess() {
         Run run = run("shards hosts n2 --timeout 1s").fails(6, "moves continue", "Stop no host");
-        assertThat(run.out()).contains("To reverse it: lockstep shards hosts n1");
+        assertThat(run.out()).contains("To reverse it: lockstep shards hosts n1 --set s");
     }
 
     @Test

@@ -54,7 +54,8 @@ class ShardsCommandTest {
         }
         run("shards hosts n1,n2,n3,n4 --dry-run").prints("3 replicas to copy", "Nothing was");
         assertThat(shards("n1").status().version()).isOne();
-        run("shards hosts n1,n2,n3,n4").prints("shards hosts n1,n2,n3\n", "settled on n1,n2,n3,n4");
+        run("shards hosts n1,n2,n3,n4")
+                .prints("shards hosts n1,n2,n3 --set s", "settled on n1,n2,n3,n4");
         run("shards hosts n1,n2,n3,n4").prints("0 replicas to copy", "is settled");
         assertHealthy();
         await().untilAsserted(

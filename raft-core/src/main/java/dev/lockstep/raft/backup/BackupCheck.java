@@ -68,12 +68,14 @@ final class BackupCheck implements Supplier<List<HostFinding>> {
             return HostFinding.warning(
                     NAME,
                     message + ". The last attempt failed: " + backup.lastFailure(),
-                    "Remove the cause; the node tries again by itself. Until then, run 'lockstep backup'.");
+                    "Remove the cause; the node tries again by itself. Until then, run"
+                            + " 'lockstep backup DIRECTORY --all-groups'.");
         } else if (backup.age().compareTo(backup.interval().multipliedBy(hasSet ? 2 : 1)) > 0) {
             return HostFinding.warning(
                     NAME,
                     message,
-                    "Run 'lockstep backup' now, and look in the node's log for a backup that is slow or stuck.");
+                    "Run 'lockstep backup DIRECTORY --all-groups' now, and look in the"
+                            + " node's log for a backup that is slow or stuck.");
         }
         return hasSet
                 ? HostFinding.ok(NAME, message)

@@ -26,16 +26,18 @@ final class Remedies {
         return switch (code) {
             case "SNAPSHOT_FAILED" ->
                     "Check free space and the state machine's snapshot code, then run"
-                            + " 'lockstep snapshot'. The log grows until a snapshot succeeds.";
+                            + " 'lockstep snapshot --node NODE --group GROUP'. The log grows until"
+                            + " a snapshot succeeds.";
             case "STATES_DIFFER" ->
                     "Look for nondeterminism or different code versions in the state"
                             + " machine, or a changed stateHash without a new stateHashVersion."
                             + " Keep every directory until you know which replica is right.";
             case "STORE_CORRUPT" ->
                     "Check the disk, and take a backup from another replica with"
-                            + " 'lockstep backup'. Only if that succeeds, run 'lockstep reset NODE"
-                            + " --group GROUP' for this one. Otherwise keep its files, which may"
-                            + " be the last copy, and restore a backup.";
+                            + " 'lockstep backup FILE --node OTHER_NODE --group GROUP'. Only if"
+                            + " that succeeds, run 'lockstep reset NODE --group GROUP' for this"
+                            + " one. Otherwise keep its files, which may be the last copy, and"
+                            + " restore a backup.";
             case "LOOP_STALLED" ->
                     "Find the blocked thread's stack in the log. Check the"
                             + " disk, and move blocking work out of listeners, callbacks"
@@ -53,11 +55,13 @@ final class Remedies {
         return switch (code) {
             case AMNESIA ->
                     "Check for a wrong path or an unmounted volume. If the original"
-                            + " directory is gone, run 'lockstep members replace'; if a majority"
-                            + " is gone, 'lockstep storage recover-group'.";
+                            + " directory is gone, run 'lockstep members replace NODE"
+                            + " --all-groups'; if a majority is gone, 'lockstep storage"
+                            + " recover-group DIRECTORY --into NEW_DIRECTORY --group GROUP'.";
             case LOG_REVERTED ->
                     "Start the node from its latest directory. If that is gone, start it"
-                            + " from an empty one and run 'lockstep members replace'.";
+                            + " from an empty one and run 'lockstep members replace NODE"
+                            + " --all-groups'.";
             case FOUNDING_MISMATCH ->
                     "Follow the message. All nodes need the same initial voters, and the same history of the group.";
             case FOUNDING_WAITS ->

@@ -228,7 +228,7 @@ public final class HostFindings {
                         required,
                         name -> HostInspector.notReady(Objects.requireNonNull(handles.get(name))),
                         name -> Objects.requireNonNull(handles.get(name)).catchUp().isStarting(),
-                        inspector.isDraining()));
+                        inspector.isDraining() ? self : null));
         if (scope.isWitnessWithoutVote(group -> true)) {
             all.add(ReadinessCheck.withoutVote(self));
         }

@@ -254,7 +254,8 @@ public final class HostInspector {
             return ReadinessCheck.NO_LEADER;
         }
         if (ReadinessScope.isWitnessReplica(group) && !view.participation().isMember()) {
-            return "has no vote on this witness; if it lost its directory, run 'lockstep members replace'";
+            return "has no vote on this witness; if it lost its directory, run 'lockstep"
+                    + " members replace NODE --all-groups'";
         }
         if (view.lagsForFullDisk()) {
             return "cannot serve reads: a full disk has left it without the latest entries";

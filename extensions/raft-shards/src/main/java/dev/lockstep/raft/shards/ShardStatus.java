@@ -129,15 +129,16 @@ public record ShardStatus(
          */
         REFUSED(
                 "If this lasts, check the findings of the group's present and wanted"
-                        + " hosts. A halted replica may need 'lockstep reset', or 'lockstep"
-                        + " storage drop-group' if it has another history than its group. The"
-                        + " former host list undoes a move."),
+                        + " hosts. A halted replica may need 'lockstep reset NODE --group GROUP',"
+                        + " or 'lockstep storage drop-group DIRECTORY --group GROUP' if it has"
+                        + " another history than its group. The former host list undoes a move."),
         /** The group has no known leader. */
         NO_LEADER(
                 "If this outlasts an election, start a majority of the group's voters. If"
                         + " they are gone for good, recover the group."
-                        + " Use 'lockstep storage recover-group' on a survivor, or 'restore-group'"
-                        + " if there is none."),
+                        + " Use 'lockstep storage recover-group DIRECTORY --into NEW_DIRECTORY"
+                        + " --group GROUP' on a survivor, or see 'lockstep storage help"
+                        + " restore-group' if there is none."),
         /** The shard has yet to be founded, which needs all of its first hosts. */
         NOT_FOUNDED("Start all of the initial hosts, with their data directories."),
         /** The directory has no leader. Shards serve, but none moves. */

@@ -231,7 +231,8 @@ class StatusTest {
         hosts.pass(10_000);
 
         assertThat(remedies(hosts, "n1"))
-                .contains("Add a third voter or a witness with 'lockstep members add'.");
+                .contains(
+                        "Add a third voter or a witness with 'lockstep members add NODE --group GROUP'.");
     }
 
     @Test

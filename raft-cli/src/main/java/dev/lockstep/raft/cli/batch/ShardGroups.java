@@ -14,10 +14,10 @@ import java.util.stream.Stream;
 /** Keeps a command away from the groups of shard sets, which would undo its change. */
 public enum ShardGroups {
     /** For changes of members. */
-    MEMBERS("members", "'lockstep shards hosts'"),
+    MEMBERS("members", "'lockstep shards hosts NODE,... --set %s'"),
 
     /** For changes of leaders. A directory may have any leader. */
-    LEADERS("leaders", "'lockstep drain' to move leaders off a host");
+    LEADERS("leaders", "'lockstep drain NODE' to move leaders off a host");
 
     /** The names that a set can give, so that other clusters are not asked for sets. */
     private static final Pattern CANDIDATE = Pattern.compile(".+-(directory|\\d+-of-\\d+)");
@@ -46,12 +46,15 @@ public enum ShardGroups {
                                 .formatted(set.name(), subject);
                 if (!skip || names.isEmpty()) {
                     throw new CommandException(
-                            Exit.REFUSED, reason + ", so nothing was changed; use " + alternative);
+                            Exit.REFUSED,
+                            reason
+                                    + ", so nothing was changed; use "
+                                    + alternative.formatted(set.name()));
                 }
                 warnings.add(
                         reason
                                 + ", so they are left out and stay where they are; before you stop a host, use "
-                                + alternative);
+                                + alternative.formatted(set.name()));
             }
         }
         return new GroupBatch(names, batch.notOpen(), batch.unnamed(), warnings);

@@ -89,10 +89,8 @@ public final class ShardsCommand {
                 && plan.formerHosts().size() >= before.replicas()
                 && !wasRestored(before)) {
             output.text(
-                    "The list is set. To reverse it: lockstep shards hosts %s%s"
-                            .formatted(
-                                    String.join(",", plan.formerHosts()),
-                                    name == null ? "" : " --set " + name));
+                    "The list is set. To reverse it: lockstep shards hosts %s --set %s"
+                            .formatted(String.join(",", plan.formerHosts()), before.name()));
         }
         ShardSetInfo settled = null;
         if (!dryRun && noWait) {

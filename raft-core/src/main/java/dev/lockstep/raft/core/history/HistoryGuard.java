@@ -367,10 +367,12 @@ public final class HistoryGuard {
                         + twins
                         + ", which has served it. Only one restore can be kept. This replica has"
                         + " stopped; nothing was erased. To keep the other, stop this host, save any"
-                        + " writes that it has accepted with 'lockstep storage export', and run"
-                        + " 'lockstep storage drop-group' for this group. Then add the host as a"
-                        + " member or, for a shard, set the host list. If the other has stopped too,"
-                        + " run 'lockstep storage clear-fault' on the one that you keep.");
+                        + " writes that it has accepted with 'lockstep storage export DIRECTORY"
+                        + " --group GROUP --to FILE', and run 'lockstep storage drop-group"
+                        + " DIRECTORY --group GROUP' for this group. Then add the host as a member"
+                        + " or, for a shard, set the host list. If the other has stopped too, run"
+                        + " 'lockstep storage clear-fault DIRECTORY --group GROUP' on the one that"
+                        + " you keep.");
     }
 
     private Fault mistakenRestore() {
@@ -381,10 +383,10 @@ public final class HistoryGuard {
                         + new TreeSet<>(supersededMembers())
                         + ". This replica has stopped; nothing was erased, and it has any writes that it"
                         + " accepted since the restore. To keep the running"
-                        + " group, stop this host, save such writes with 'lockstep storage"
-                        + " export', and run 'lockstep storage drop-group' for this"
-                        + " group. If the host was a member, replace it or, for a shard, set the"
-                        + " host list.");
+                        + " group, stop this host, save such writes with 'lockstep storage export"
+                        + " DIRECTORY --group GROUP --to FILE', and run 'lockstep storage"
+                        + " drop-group DIRECTORY --group GROUP' for this group. If the host was a"
+                        + " member, replace it or, for a shard, set the host list.");
     }
 
     /**

@@ -119,10 +119,11 @@ public final class MembershipNotifier {
                         + "exists, restart with it. Otherwise replace the node, with 'lockstep "
                         + "members replace "
                         + env.self().node()
-                        + "' or a membership change in code. That needs a majority of the other "
-                        + "members; if a majority is lost, use 'lockstep storage recover-group' on "
-                        + "a surviving directory. While 'lockstep reset' runs, this is expected and "
-                        + "ends by itself. Only if the cluster has never served, empty the "
-                        + "directories of all initial voters and start again.");
+                        + " --all-groups' or a membership change in code. That needs a majority of"
+                        + " the other members; if a majority is lost, use 'lockstep storage"
+                        + " recover-group DIRECTORY --into NEW_DIRECTORY --group GROUP' on a"
+                        + " surviving directory. While a reset runs, this is expected and ends by"
+                        + " itself. Only if the cluster has never served, empty the directories of"
+                        + " all initial voters and start again.");
     }
 }

@@ -27,8 +27,8 @@ record VoterRemoval(
                 id,
                 "a change cannot both add a voter and take the vote of "
                         + running.stream().map(ReplicaId::node).toList()
-                        + ", which may be running. Call setVoters, or run 'lockstep members set'. Remove a witness in a"
-                        + " change of its own",
+                        + ", which may be running. Call setVoters, or run 'lockstep members set"
+                        + " NODE,... --group GROUP'. Remove a witness in a change of its own",
                 running.stream().noneMatch(this::responds)); // a new leader has yet to find out
     }
 

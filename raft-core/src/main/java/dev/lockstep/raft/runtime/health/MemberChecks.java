@@ -22,16 +22,17 @@ public final class MemberChecks {
     private static final String VOTERS = "voters";
     static final String REPLACE_NODE =
             "Start that node if it is down; otherwise run 'lockstep doctor' on it, and"
-                    + " check the network. If it is gone for good, run 'lockstep members replace'"
-                    + " or 'lockstep members remove'.";
+                    + " check the network. If it is gone for good, run 'lockstep members replace"
+                    + " NODE NEW_NODE --all-groups' or 'lockstep members remove NODE"
+                    + " --all-groups'.";
     static final String ADD_VOTERS =
             "The loss of that voter's disk loses acknowledged writes. Open the group on two more"
-                    + " hosts, and run 'lockstep members add' for each.";
+                    + " hosts, and run 'lockstep members add NODE --group GROUP' for each.";
     private static final String KEEP_NODE =
             "Start that node if it is down; otherwise run 'lockstep doctor' on it, and"
                     + " check the network. Keep its data directory: it may hold the only copy of"
                     + " the latest writes. If that is destroyed and no node has a leader, see"
-                    + " 'lockstep storage recover-group'.";
+                    + " 'lockstep storage help recover-group'.";
 
     private MemberChecks() {}
 
@@ -173,9 +174,11 @@ public final class MemberChecks {
                                 + ": "
                                 + Phrases.some(groups),
                         size == 2
-                                ? "Add a third voter or a witness with 'lockstep members add'."
-                                : "Add a voter or a witness with 'lockstep members add',"
-                                        + " or remove one with 'lockstep members remove'.")
+                                ? "Add a third voter or a witness with 'lockstep members"
+                                        + " add NODE --group GROUP'."
+                                : "Add a voter or a witness with 'lockstep members add"
+                                        + " NODE --group GROUP', or remove one with 'lockstep"
+                                        + " members remove NODE --group GROUP'.")
                 .inGroup(groups.get(0));
     }
 }

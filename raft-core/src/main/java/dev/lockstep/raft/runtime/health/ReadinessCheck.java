@@ -33,12 +33,13 @@ public final class ReadinessCheck {
      *
      * @param notReady returns why a group is not ready, or null if it is
      * @param isStarting tests whether a group has just been opened, so that it only gets a warning
+     * @param drained this node if it is drained, or else null
      */
     public static List<HostFinding> run(
             Map<String, GroupView> groups,
             Function<String, @Nullable String> notReady,
             Predicate<String> isStarting,
-            boolean drained) {
+            @Nullable NodeId drained) {
         Map<String, List<String>> byCause = new TreeMap<>();
         Map<String, List<String>> startingByCause = new TreeMap<>();
         List<String> pending = new ArrayList<>();
@@ -83,12 +84,14 @@ public final class ReadinessCheck {
                                     "Start any initial voter that is down, and open the group there.")
                             .inGroup(created.get(0)));
         }
-        if (drained) {
+        if (drained != null) {
             findings.add(
                     HostFinding.warning(
                             NAME,
                             "this host is drained",
-                            "Run 'lockstep drain --undo' when the maintenance is finished."));
+                            "Run 'lockstep drain --undo "
+                                    + drained
+                                    + "' when the maintenance is finished."));
         }
         return findings;
     }

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Corrects the remedies that name {@code lockstep members}, which refuses a shard set's groups. */
 public final class ShardRemedies {
-    private static final String COMMAND = " with 'lockstep shards hosts'.";
+    private static final String COMMAND = " with 'lockstep shards hosts NODE,... --set SET'.";
     private static final Pattern SET_GROUP = Pattern.compile(".+-([0-9]+-of-[0-9]+|directory)");
 
     private ShardRemedies() {}
@@ -63,8 +63,8 @@ public final class ShardRemedies {
         return switch (code) {
             case "AMNESIA" ->
                     "Check for a wrong path or an unmounted volume. If a majority is"
-                            + " gone, see 'lockstep storage recover-group'. If only this replica's"
-                            + " data is gone, set the host list again"
+                            + " gone, see 'lockstep storage help recover-group'. If only this"
+                            + " replica's data is gone, set the host list again"
                             + COMMAND;
             case "LOG_REVERTED" ->
                     "Start the node from its latest directory. If that is gone, start it"

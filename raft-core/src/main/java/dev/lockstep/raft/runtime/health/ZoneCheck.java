@@ -24,7 +24,8 @@ public final class ZoneCheck {
     private static final String NAME = "zones";
     static final String SPREAD_VOTERS =
             "Spread the voters over at least three zones, with fewer than half in each: use"
-                    + " 'lockstep members add', 'promote' or 'replace'. A witness is enough for the"
+                    + " 'lockstep members add NODE --all-groups' or 'lockstep members replace NODE"
+                    + " NEW_NODE --all-groups', or promote a learner. A witness is enough for the"
                     + " third zone.";
 
     private ZoneCheck() {}

@@ -186,8 +186,8 @@ public final class FaultRecorder {
         Fault recorded =
                 withNote(
                         finding,
-                        "A restart does not clear it: replace the data, or see 'lockstep storage"
-                                + " clear-fault'.");
+                        "A restart does not clear it: replace the data, or see 'lockstep"
+                                + " storage help clear-fault'.");
         try {
             store.recordFault(finding.group(), recorded);
             finding.report().complete(recorded);

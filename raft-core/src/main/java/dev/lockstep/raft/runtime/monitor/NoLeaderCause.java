@@ -37,17 +37,18 @@ public final class NoLeaderCause {
         if (!core.survivorsOfRestore().isEmpty()) {
             return "this replica was restored from a backup, but the group still has data on "
                     + core.survivorsOfRestore()
-                    + ", which may be newer. To keep that, run 'lockstep storage drop-group' here, and"
-                    + " 'recover-group' there if the quorum is lost. To give it up, run 'drop-group'"
-                    + " there";
+                    + ", which may be newer. To keep that, run 'lockstep storage drop-group"
+                    + " DIRECTORY --group GROUP' here, and 'lockstep storage recover-group"
+                    + " DIRECTORY --into NEW_DIRECTORY --group GROUP' there if the quorum is lost."
+                    + " To give it up, run the first command there";
         }
         if (!core.twinsOfRestore().isEmpty()) {
             return "the group was restored both here and on "
                     + core.twinsOfRestore()
                     + ", and only one restore can serve. Nothing was erased. Keep the host that has"
                     + " accepted writes, or else any with the newest backup. Stop all the others, run"
-                    + " 'lockstep storage drop-group' for this group on each, and only then start"
-                    + " them again";
+                    + " 'lockstep storage drop-group DIRECTORY --group GROUP' for this group on"
+                    + " each, and only then start them again";
         }
         Membership members = configuration.membership();
         List<NodeId> voters = members.voters().stream().map(ReplicaId::node).toList();
@@ -55,8 +56,9 @@ public final class NoLeaderCause {
             return self
                     + " is not a member of the group (last known voters: "
                     + voters
-                    + "). A node becomes one through 'lockstep members add', 'lockstep members"
-                    + " replace' or, in code, RaftHost.join(...)";
+                    + "). A node becomes one through 'lockstep members add NODE --group GROUP',"
+                    + " 'lockstep members replace NODE --group GROUP' or, in code,"
+                    + " RaftHost.join(...)";
         }
         List<NodeId> missing =
                 voters.stream()

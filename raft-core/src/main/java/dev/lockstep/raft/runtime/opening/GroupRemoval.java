@@ -118,7 +118,11 @@ final class GroupRemoval {
                         kept.replica()
                                 + " is a member of it according to the local log (members: "
                                 + membership.replicas()
-                                + "). Remove it with 'lockstep members remove' or changeMembers"
+                                + "). Remove it with 'lockstep members remove "
+                                + kept.replica().node()
+                                + " --group "
+                                + group
+                                + "' or changeMembers"
                                 + " first and wait until this "
                                 + "replica learns of that, or call removeThoughMember, which "
                                 + "affects the group like a lost disk");

@@ -27,9 +27,9 @@ final class PeerListCheck {
 
     private static final String REMEDY =
             "Editing peers does not change the members of an existing group. Add each new node with"
-                    + " 'lockstep members add', or with 'lockstep members replace' if it replaces a"
-                    + " lost one. In code, call RaftHost.join(...) instead of open(...), or"
-                    + " changeMembers(...)";
+                    + " 'lockstep members add NODE --all-groups', or with 'lockstep members"
+                    + " replace NODE NEW_NODE --all-groups' if it replaces a lost one. In code,"
+                    + " call RaftHost.join(...) instead of open(...), or changeMembers(...)";
 
     private final CoreStatus core;
     private final GroupContext group;

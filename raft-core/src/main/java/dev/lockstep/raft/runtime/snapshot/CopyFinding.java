@@ -28,7 +28,7 @@ final class CopyFinding {
                 "the state could not be copied for a lagging replica or a backup: "
                         + Throwables.text(cause)
                         + ". This replica keeps running. Free space or repair its store, then"
-                        + " check with 'lockstep backup'";
+                        + " check with 'lockstep backup FILE --node NODE --group GROUP'";
         view.setCopyFailure(message);
         hasRecurred = true;
         if (!isScheduled) {

@@ -150,10 +150,10 @@ final class CutCommand {
         terminal.print(
                 "Dropped entries may have been acknowledged; they are lost unless "
                         + "another replica has them. A truncated replica gets a new incarnation"
-                        + " and cannot vote until it rejoins with 'lockstep members replace' (for a"
-                        + " shard, 'lockstep shards hosts'), "
-                        + "which requires a quorum without it. If there is no such quorum, use "
-                        + "'recover-group' or 'recover' to continue with this replica alone.");
+                        + " and cannot vote until it rejoins with 'lockstep members replace NODE"
+                        + " --all-groups' (for a shard, 'lockstep shards hosts NODE,... --set"
+                        + " SET'), which requires a quorum without it. If there is no such quorum,"
+                        + " use 'recover-group' or 'recover' to continue with this replica alone.");
         terminal.print(
                 "%s will be retired: its files are kept, but no host can start from it.",
                 directory.path());

@@ -77,7 +77,8 @@ final class ExportCommand {
                 terminal.print(
                         "The backup has no snapshot, which limits how far a restore "
                                 + "can raise the index. If possible, take a snapshot "
-                                + "with 'lockstep snapshot' and export again.");
+                                + "with 'lockstep snapshot --node NODE --group GROUP' and export"
+                                + " again.");
             }
         }
     }

@@ -111,7 +111,9 @@ final class Groups {
                             + replica.id()
                             + " has its own durable store, which only that replica can use, and"
                             + " the log after the snapshot is not enough to rebuild it. Nothing"
-                            + " was changed. Run 'lockstep backup' against a running host, "
+                            + " was changed. Run 'lockstep backup FILE --group "
+                            + group
+                            + "' against a running host, "
                             + "or 'recover' if the group has lost its quorum.");
         }
     }

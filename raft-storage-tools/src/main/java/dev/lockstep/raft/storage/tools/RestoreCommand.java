@@ -83,7 +83,7 @@ final class RestoreCommand {
             restoreAll(cluster, placement.common(), groups, yes);
         }
         if (!placement.keeps() && placement.common().isAlone()) {
-            advice.print(terminal, "Then add them with 'lockstep members add'.");
+            advice.print(terminal, "Then add them with 'lockstep members add NODE --all-groups'.");
         } else {
             advice.printForShardSets(terminal);
         }

@@ -67,7 +67,7 @@ record RestorePlacement(NodeId self, @Nullable List<NodeId> listed, boolean keep
         if (!omitted.isEmpty()) {
             terminal.print(
                     "  Its former members %s are not restored. Once it serves, add those that it"
-                            + " needs with 'lockstep members add'.",
+                            + " needs with 'lockstep members add NODE --group GROUP'.",
                     omitted);
         }
     }

@@ -169,10 +169,10 @@ final class SalvagePlanner implements Closeable {
             terminal.print(
                     "group '%s' is left out: its state machine keeps its own durable "
                             + "store, which cannot be truncated. The replica will be reset and "
-                            + "must rejoin with 'lockstep members replace' (for a shard, 'lockstep shards hosts')."
-                            + " If another member has "
-                            + "the lost entries, start the host from this directory instead: it"
-                            + " will fetch them and repair its log.",
+                            + "must rejoin with 'lockstep members replace NODE --all-groups' (for"
+                            + " a shard, 'lockstep shards hosts NODE,... --set SET'). If another"
+                            + " member has the lost entries, start the host from this directory"
+                            + " instead: it will fetch them and repair its log.",
                     group);
         }
         return isElsewhere;

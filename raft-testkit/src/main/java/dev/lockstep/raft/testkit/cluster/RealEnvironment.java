@@ -145,7 +145,7 @@ final class RealEnvironment implements Environment {
     public String diagnostics() {
         return "the nodes' files are kept in "
                 + directory
-                + "; examine them with 'lockstep-storage inspect'";
+                + "; examine them with 'lockstep storage inspect DIRECTORY'";
     }
 
     @Override

@@ -53,7 +53,8 @@ final class HistoryConflicts {
                         + " has different histories on the nodes "
                         + group.getValue().values()
                         + ". Check which has the data, also on a halted node. Keep that one, and add"
-                        + " the other nodes again after 'lockstep storage drop-group' on each";
+                        + " the other nodes again after 'lockstep storage drop-group DIRECTORY"
+                        + " --group GROUP' on each";
             }
         }
         return null;

@@ -130,7 +130,8 @@ public final class ClusterChecks {
         List<OptionDifference> differences = OptionDifference.among(all);
         String remedy =
                 "Unless this is intended, give every node the same configuration."
-                        + " 'lockstep options set' changes many options without a restart.";
+                        + " 'lockstep options set KEY=VALUE' changes many options without a"
+                        + " restart.";
         differences.stream()
                 .limit(MAX_DIFFERENCES)
                 .forEach(each -> out.add(null, warning("options", each.describe(), remedy)));
@@ -161,8 +162,8 @@ public final class ClusterChecks {
                             "no node schedules backups. Manual backups are not recorded,"
                                     + " so a recent one may or may not exist",
                             "Set backup.directory on a node. If you take backups in"
-                                    + " another way, check their age there and use 'doctor"
-                                    + " --skip backup'."));
+                                    + " another way, check their age there and use 'lockstep"
+                                    + " doctor --skip backup'."));
         } else {
             out.add(
                     null,

@@ -69,7 +69,10 @@ final class ReplicaResets {
                             }
                             String leader = leaders.get(0);
                             if (leader.equals(self)) {
-                                throw refused("it leads; run 'lockstep transfer' first");
+                                throw refused(
+                                        "it leads; run 'lockstep transfer --group "
+                                                + group
+                                                + "' first");
                             }
                             return check(group, leader)
                                     .thenCompose(
@@ -121,7 +124,10 @@ final class ReplicaResets {
                             }
                             if (!members.voters().contains(self)
                                     && !members.learners().contains(self)) {
-                                throw refused("it is not a member; see 'lockstep members list'");
+                                throw refused(
+                                        "it is not a member; see 'lockstep members list --group "
+                                                + group
+                                                + "'");
                             }
                             return awaitQuorum(group, status, members.voters(), ROUNDS);
                         });

@@ -46,8 +46,8 @@ final class ShardsApi {
             throw ApiException.notDone(
                     409,
                     "MANAGED",
-                    ("the shard set '%s' decides the members of group %s, so"
-                                    + " nothing was changed; use 'lockstep shards hosts'")
+                    ("the shard set '%1$s' decides the members of group %2$s, so nothing"
+                                    + " was changed; use 'lockstep shards hosts NODE,... --set %1$s'")
                             .formatted(set, group),
                     null);
         }

@@ -10,12 +10,15 @@ public enum QuotaPool {
             1,
             "maps and atomic longs",
             "Delete or shrink keys",
-            "'lockstep map list', 'lockstep atomic-longs list' and 'lockstep latches list' list what fills it"),
+            "'lockstep map list', 'lockstep atomic-longs list' and 'lockstep latches"
+                    + " list' list what fills it (add --group if there are several coordination"
+                    + " groups)"),
     LEASES(
             2,
             "leases, holders and waiters",
             "Release some",
-            "'lockstep leases list' and 'lockstep locks list' list what fills it"),
+            "'lockstep leases list' and 'lockstep locks list' list what fills it (add"
+                    + " --group if there are several coordination groups)"),
     RATE_LIMITERS(
             4,
             "rate limiters",
