@@ -18,11 +18,7 @@ export function showNodes(cluster, findings) {
     uncheckedCount(findings),
   ];
   const details = [totals, ...counts, cluster.reason].filter(Boolean).join(' · ');
-  const [tone, title] = verdict(cluster, findings);
-  const { outage } = cluster;
-  const banner = notice(tone, outage?.headline ?? title, outage?.advice ?? details);
-  if (outage) banner.append(note(cluster.unavailableGroups > 0 ? details : `${title} · ${details}`));
-  show('verdict', banner);
+  show('verdict', banner(cluster, findings, details));
   show('nodes', table(cluster.nodes, 'No nodes.', [
     ['Node', name],
     ['State', node => badge(...state(node, findings))],
@@ -36,6 +32,26 @@ export function showNodes(cluster, findings) {
     ['Notes', node => note(notes(node)), 'prose'],
   ]));
 }
+
+/**
+ * Leads with the worst condition: a lost quorum, then a critical finding, then a missing node.
+ * @type {(cluster: ClusterInfo, findings: Finding[], details: string) => Element}
+ */
+function banner(cluster, findings, details) {
+  const [tone, title] = verdict(cluster, findings);
+  const { outage, unavailableGroups } = cluster;
+  if (!outage) return notice(tone, title, details);
+  // A finding with consequences stands for the missing node itself.
+  const critical = findings.filter(({ severity, consequences }) => severity === 'CRITICAL' && !consequences?.length);
+  const worse = unavailableGroups > 0 ? undefined : critical.find(({ check }) => check === 'quota') ?? critical[0];
+  const element = worse ? notice(tone, title, problem(worse)) : notice(tone, outage.headline, outage.advice);
+  if (worse) element.append(html('p', {}, `${outage.headline} ${outage.advice}`));
+  element.append(note(worse || unavailableGroups > 0 ? details : `${title} · ${details}`));
+  return element;
+}
+
+/** @param {Finding} finding */
+const problem = ({ nodes, message }) => (nodes.length ? `${nodes.join(', ')}: ${message}` : message);
 
 /** @type {(findings: Finding[], severity: string, noun: string) => string} */
 function tally(findings, severity, noun) {
