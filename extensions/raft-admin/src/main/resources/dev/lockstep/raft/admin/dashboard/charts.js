@@ -2,7 +2,7 @@
 import { byId, html, show, svg } from './dom.js';
 import { compact } from './format.js';
 
-/** @typedef {{at: number, rate: number, p50?: number, p99?: number}} Sample */
+/** @typedef {{at: number, rate?: number, p50?: number, p99?: number}} Sample */
 /** @typedef {{key: keyof Sample, label: string, tone: import('./dom.js').Tone}} Series */
 
 const SPANS_MILLIS = [30_000, 60_000, 120_000, 300_000];
@@ -16,7 +16,7 @@ let samples = [];
 const sampled = new Map();
 
 /** @param {import('./api.js').ClusterInfo} cluster */
-export function addSample({ nodes }) {
+export function addSample({ nodes, groups }) {
   const at = Date.now();
   const byNode = nodes.filter(node => node.info).map(newSeconds);
   /** @param {'commitP50Millis' | 'commitP99Millis'} field */
@@ -24,7 +24,10 @@ export function addSample({ nodes }) {
   const rate = byNode.flatMap(seconds => seconds.map(({ committed }) => committed / seconds.length))
     .reduce((sum, part) => sum + part, 0);
   samples = samples.filter(sample => sample.at < at && at - sample.at <= SPANS_MILLIS.at(-1));
-  samples.push({ at, rate, p50: slowest('commitP50Millis'), p99: slowest('commitP99Millis') });
+  // Only leaders count commits, so the figures are unknown if a node that did not respond may lead a group.
+  const led = nodes.reduce((sum, { info }) => sum + (info?.leading ?? 0), 0);
+  const known = led >= groups || nodes.every(node => node.info);
+  samples.push(known ? { at, rate, p50: slowest('commitP50Millis'), p99: slowest('commitP99Millis') } : { at });
 }
 
 /**
@@ -54,7 +57,8 @@ function draw(id, series) {
   const right = byId(id).clientWidth - 2;
   const last = samples.at(-1);
   const span = SPANS_MILLIS.find(millis => millis >= last.at - samples[0].at);
-  const peak = Math.max(...series.flatMap(({ key }) => samples.map(sample => sample[key] ?? 0)));
+  const values = series.flatMap(({ key }) => samples.flatMap(sample => sample[key] ?? []));
+  const peak = values.length ? Math.max(...values) : undefined;
   const limit = roundUp(peak || 1);
   /** @param {number} at */
   const x = at => right - ((right - left) * (last.at - at)) / span;

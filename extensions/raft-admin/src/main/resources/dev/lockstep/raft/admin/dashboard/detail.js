@@ -2,7 +2,7 @@
 import { get } from './api.js';
 import { badge, byId, html, note, notice, show, table } from './dom.js';
 import { describeFault } from './events.js';
-import { UNKNOWN, count, words } from './format.js';
+import { UNKNOWN, count, known, words } from './format.js';
 
 let latestRequest = 0;
 let shown = '';
@@ -24,10 +24,12 @@ export async function refreshDetail() {
 
 /** @param {import('./api.js').GroupDetail} detail */
 function describe({ status, peers }) {
-  const { node, role, term, commit, fault } = status;
+  const { node, fault } = status;
+  const { role, term, commit } = known(status);
+  const reporter = role ? `${node} (${words(role).toLowerCase()})` : node;
   const empty = role === 'LEADER' ? 'The group has no other members.' : 'Lag is unknown: no leader responded.';
   return [
-    note(`Reported by ${node} (${words(role).toLowerCase()}) · term ${count(term)} · commit index ${count(commit)}`),
+    note(`Reported by ${reporter} · term ${count(term)} · commit index ${count(commit)}`),
     ...(fault ? [describeFault(fault, node)] : []),
     html('div', { class: 'scroll' }, table(peers, empty, [
       ['Member', peer => peer.node],

@@ -46,8 +46,21 @@ export const groupLink = group => html('a', { href: `#${new URLSearchParams({ gr
 export const nodeLink = ({ node, endpoint, info }) =>
   info && /^https?:\/\//.test(endpoint ?? '') ? html('a', { href: endpoint.replace(/\/?$/, '/') }, node) : node;
 
+/**
+ * Returns a replica's fields without the placeholders that it reports after a restart. Until it has loaded its state,
+ * it looks like the founder of a new group. Until it hears from a leader, its commit index is that of its snapshot.
+ * @type {(replica?: import('./api.js').GroupInfo) => Partial<import('./api.js').GroupInfo>}
+ */
+export function known(replica) {
+  if (!replica || (replica.role === 'FOUNDING' && replica.term === 0 && !replica.fault)) return {};
+  const { commit, applied, ...stored } = replica;
+  return commit > (replica.leader ? 0 : replica.snapshot) ? replica : stored;
+}
+
 /** @param {import('./api.js').GroupInfo} replica */
-export function roleBadge({ role, node, members }) {
+export function roleBadge(replica) {
+  const { role, node, members } = known(replica);
+  if (!role) return UNKNOWN;
   if (role === 'LEADER') return badge('accent', 'Leader');
   if (role !== 'FOLLOWER') return badge(role === 'HALTED' ? 'bad' : 'warn', words(role));
   if (members?.witnesses.includes(node)) return badge('plain', 'Witness');

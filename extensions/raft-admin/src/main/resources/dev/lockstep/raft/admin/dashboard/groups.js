@@ -1,7 +1,7 @@
 // The table of groups. The node filters, sorts and pages them, so the browser holds one page at a time.
 import { get } from './api.js';
 import { badge, byId, html, notice, show, table } from './dom.js';
-import { UNKNOWN, count, groupLink, roleBadge } from './format.js';
+import { UNKNOWN, count, groupLink, known, roleBadge } from './format.js';
 
 const PAGE_SIZE = 25;
 const TYPING_MILLIS = 200;
@@ -69,10 +69,10 @@ function showPage({ groups, total }) {
     ['Role', roleBadge],
     ['Leader', replica => replica.leader ?? UNKNOWN],
     ['Voters', replica => replica.members?.voters.join(', ') ?? UNKNOWN],
-    ['Term', replica => count(replica.term), 'number'],
-    ['Commit', replica => count(replica.commit), 'number'],
-    ['Applied', replica => count(replica.applied), 'number'],
-    ['Snapshot', replica => count(replica.snapshot), 'number'],
+    ['Term', replica => count(known(replica).term), 'number'],
+    ['Commit', replica => count(known(replica).commit), 'number'],
+    ['Applied', replica => count(known(replica).applied), 'number'],
+    ['Snapshot', replica => count(known(replica).snapshot), 'number'],
   ]));
   show('range', `${count(offset + 1)}–${count(offset + groups.length)} of ${count(total)}`);
   byId('pages').hidden = total <= PAGE_SIZE;

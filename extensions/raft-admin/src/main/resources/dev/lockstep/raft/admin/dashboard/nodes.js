@@ -1,7 +1,7 @@
 // The cluster's verdict and the table of nodes.
 import { badge, html, note, notice, show, table } from './dom.js';
 import { noCheckRan, uncheckedCount } from './findings.js';
-import { UNKNOWN, bytes, count, nodeLink, plural, roleBadge } from './format.js';
+import { UNKNOWN, bytes, count, known, nodeLink, plural, roleBadge } from './format.js';
 
 /** @typedef {import('./api.js').ClusterInfo} ClusterInfo */
 /** @typedef {import('./api.js').ClusterNode} ClusterNode */
@@ -23,8 +23,8 @@ export function showNodes(cluster, findings) {
     ['Node', name],
     ['State', node => badge(...state(node, findings))],
     ['Role', role],
-    ['Term', node => count(node.info?.onlyGroup?.term), 'number'],
-    ['Applied', node => count(node.info?.onlyGroup?.applied), 'number'],
+    ['Term', node => count(known(node.info?.onlyGroup).term), 'number'],
+    ['Applied', node => count(known(node.info?.onlyGroup).applied), 'number'],
     ['Lag (entries)', node => (node.lagUnknown ? UNKNOWN : count(node.lagEntries)), 'number'],
     ['Memory', memory],
     ['Fullest quota', quota, 'number'],
@@ -122,7 +122,7 @@ function memory({ info }) {
 /** @param {ClusterNode} node */
 function quota({ info }) {
   const quotas = info?.memory?.quotas ?? [];
-  if (quotas.length === 0) return UNKNOWN;
+  if (quotas.length === 0 || (info.onlyGroup && known(info.onlyGroup).applied == null)) return UNKNOWN;
   const title = quotas
     .map(each => `${each.group}, ${each.name}: ${bytes(each.usedBytes)} of ${bytes(each.limitBytes)}`).join('\n');
   return html('span', { title }, `${count(100 * quotas[0].usedBytes / quotas[0].limitBytes)}%`);
