@@ -17,6 +17,7 @@ let latest = notChecked('The first results have yet to arrive.');
 let askedAt = 0;
 let askedFor = '';
 let asking = false;
+let wasReady = true;
 
 /** Returns the latest causes, worst first, and then the checks that could not run. */
 export const findings = () => latest;
@@ -48,6 +49,14 @@ export async function refreshFindings({ nodes, unavailableGroups, outage }) {
     const diagnosis = await get('doctor');
     /** @param {string} severity */
     const having = severity => diagnosis.findings.filter(each => each.severity === severity);
+    // A leadership transfer makes replicas unready for a moment, so the next poll must confirm that alarm.
+    const isReady = !having('CRITICAL').some(({ check }) => check === 'ready');
+    const isUnconfirmed = wasReady && !isReady;
+    wasReady = isReady;
+    if (isUnconfirmed) {
+      askedAt = 0;
+      return;
+    }
     // Findings are folded only below the headline of an outage.
     const causes = outage ? diagnosis.causes : undefined;
     const alarms = causes?.map(({ finding, consequences }) => ({ ...finding, consequences }))

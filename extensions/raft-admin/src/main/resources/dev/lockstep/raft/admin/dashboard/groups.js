@@ -8,6 +8,7 @@ const TYPING_MILLIS = 200;
 
 /** @type {import('./api.js').ClusterNode[]} */
 let nodes = [];
+let lacksQuorum = false;
 let offset = 0;
 let latestRequest = 0;
 let typing = 0;
@@ -29,6 +30,7 @@ export function bindGroupControls() {
 /** @param {import('./api.js').ClusterInfo} cluster */
 export function refreshGroups(cluster) {
   nodes = cluster.nodes;
+  lacksQuorum = cluster.unavailableGroups > 0;
   const selected = control('node').value;
   show('node', ...nodes.map(({ node }) => html('option', {}, node)));
   const wanted = nodes.some(({ node }) => node === selected) ? selected : cluster.node;
@@ -83,7 +85,7 @@ function showPage({ groups, total }) {
 /** @param {import('./api.js').GroupInfo} replica */
 function state({ node, fault, leader, members }) {
   if (fault) return badge('bad', fault.code);
-  if (!leader) return badge('bad', 'No leader');
+  if (!leader) return badge(lacksQuorum ? 'bad' : 'warn', 'No leader');
   if (!members) return badge('warn', 'Joining');
   const connected = nodes.find(each => each.node === node)?.info?.connectedPeers;
   if (!connected) return UNKNOWN;

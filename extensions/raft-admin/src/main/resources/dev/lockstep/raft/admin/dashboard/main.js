@@ -22,6 +22,7 @@ let updatedAt = 0;
 let askedAt = 0;
 let failure = '';
 let paused = false;
+let hadQuorums = true;
 
 async function poll() {
   if (!paused && (!document.hidden || Date.now() - askedAt >= HIDDEN_POLL_MILLIS)) {
@@ -39,12 +40,15 @@ async function poll() {
 async function refresh() {
   const response = await get('cluster');
   if (paused) return;
-  cluster = response;
+  // A leadership transfer leaves a group without a leader for a moment, so the next poll must confirm a lost quorum.
+  const hasQuorums = response.unavailableGroups === 0;
+  if (!cluster || hasQuorums || !hadQuorums) cluster = response;
+  hadQuorums = hasQuorums;
   show('cluster', cluster.cluster);
   showHealth();
   refreshFindings(cluster).then(() => paused || showHealth()); // a slow node must not delay the page
   showEvents(cluster);
-  addSample(cluster);
+  addSample(response);
   showCharts();
   updatedAt = Date.now();
   failure = '';
