@@ -66,20 +66,25 @@ export const post = (route, body, token) => call(`v1/${route}`, {
   body: JSON.stringify(body),
 }, token);
 
+/** @param {string} token */
+const denial = token => (token ? 'The token was refused. Enter the right one above.' : 'Enter the admin token above.');
+
 /** @type {(url: string, request: RequestInit, token?: string) => Promise<any>} */
-async function call(url, request, token = '') {
-  const invalid = token.trim().match(/[^ -~]/u);
+async function call(url, request, token) {
+  const secret = token?.trim() ?? '';
+  const invalid = secret.match(/[^ -~]/u);
   if (invalid) {
     const message = `Nothing was sent: the token contains ${visible(invalid[0])}, which is not ASCII. Paste it again.`;
     throw Object.assign(new Error(message), { refused: true });
   }
-  const headers = { ...request.headers, ...(token.trim() ? { Authorization: `Bearer ${token.trim()}` } : {}) };
+  const headers = { ...request.headers, ...(secret ? { Authorization: `Bearer ${secret}` } : {}) };
   const signal = AbortSignal.timeout(TIMEOUT_SECONDS * 1000);
   const response = await fetch(url, { ...request, headers, signal, cache: 'no-store' }).catch(cause => {
     throw new Error(signal.aborted ? `no response in ${TIMEOUT_SECONDS} s` : 'connection failed', { cause });
   });
   if (response.ok) return response.json();
   const error = response.headers.get('Content-Type')?.includes('json') ? await response.json() : {};
-  throw Object.assign(new Error(error.message ?? `HTTP status ${response.status}`),
+  const message = response.status === 401 && token !== undefined ? denial(secret) : error.message;
+  throw Object.assign(new Error(message ?? `HTTP status ${response.status}`),
     { status: response.status, refused: error.outcome === 'NOT_DONE' });
 }

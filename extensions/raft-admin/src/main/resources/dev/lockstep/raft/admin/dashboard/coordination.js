@@ -2,7 +2,7 @@
 import { get, list, post } from './api.js';
 import { badge, byId, html, notice, onButton, reveal, show, table, valueOf } from './dom.js';
 import { UNKNOWN, count, plural, visible, words } from './format.js';
-import { bindKeyControls, refreshKeys, selectMap } from './keys.js';
+import { bindKeyControls, refreshKeys, restartWatch, selectMap } from './keys.js';
 import { Pager } from './pager.js';
 
 const SHOWN_PARTICIPANTS = 5;
@@ -13,9 +13,12 @@ const lists = [
   panel('maps', describeMaps),
 ];
 
+let usedToken = '';
+
 export function bindCoordinationControls() {
   byId('coordination-group').addEventListener('change', startOver);
-  byId('token').addEventListener('change', () => lists.forEach(each => each.reset()));
+  byId('token').addEventListener('change', useToken);
+  byId('token').addEventListener('input', event => event.inputType === 'insertFromPaste' && useToken());
   onButton('leases', revoke);
   onButton('maps', button => {
     selectMap(button.dataset.map);
@@ -37,8 +40,14 @@ export async function refreshCoordination() {
   refreshKeys();
 }
 
-/** @param {Error & {status?: number}} error */
-const reason = error => (error.status === 401 ? 'Enter the admin token above.' : error.message);
+/** Leaving the field after a paste reports the same token again, which must not clear the lists under a click. */
+function useToken() {
+  if (valueOf('token') === usedToken) return;
+  usedToken = valueOf('token');
+  lists.forEach(each => each.reset());
+  restartWatch();
+  if (document.activeElement === byId('token')) byId('coordination').scrollIntoView();
+}
 
 function startOver() {
   lists.forEach(each => each.reset());
@@ -62,7 +71,7 @@ function panel(route, describe) {
     if (request !== latestRequest) return;
     loading = false;
     denied = page.status === 401 || page.status === 403;
-    show(route, page instanceof Error ? notice('warn', `Cannot list the ${route}`, reason(page)) : describe(page[route]));
+    show(route, page instanceof Error ? notice('warn', `Cannot list the ${route}`, page.message) : describe(page[route]));
     pager.show(page.next);
     // A list that fails shrinks to one notice, which must not take the user's place out of view.
     if (page instanceof Error && !failed) document.activeElement.closest('.list')?.scrollIntoView({ block: 'nearest' });
@@ -145,6 +154,6 @@ async function revoke(button) {
   if (!confirm(`Revoke ${name}? After its TTL, its locks pass on and its keys are deleted.`)) return;
   show('revocation', await post('leases/revoke', { group: valueOf('coordination-group'), lease }, valueOf('token')).then(
     () => notice('good', `Revoked ${name}`, 'It ends when its TTL has passed.'),
-    error => notice('bad', error.refused ? `Did not revoke ${name}` : `May have revoked ${name}`, reason(error))));
+    error => notice('bad', error.refused ? `Did not revoke ${name}` : `May have revoked ${name}`, error.message)));
   reveal('revocation', button);
 }

@@ -6,7 +6,7 @@ import { Pager } from './pager.js';
 
 const WAIT_MILLIS = 5000;
 
-const pager = new Pager('keys-pages', restart);
+const pager = new Pager('keys-pages', restartWatch);
 let map = '';
 let shownKey = '';
 /** @type {Element | undefined} the button whose value has yet to be shown */
@@ -19,12 +19,11 @@ let clicked;
 let watch = {};
 
 export function bindKeyControls() {
-  byId('token').addEventListener('change', restart);
   byId('prefix').addEventListener('change', () => selectMap(map));
   onButton('keys', button => {
     shownKey = button.dataset.key === shownKey ? '' : button.dataset.key;
     clicked = shownKey ? button : undefined;
-    restart();
+    restartWatch();
   });
 }
 
@@ -37,10 +36,10 @@ export function selectMap(name) {
   show('keys');
   show('value');
   pager.reset();
-  restart();
+  restartWatch();
 }
 
-function restart() {
+export function restartWatch() {
   watch = {};
   refreshKeys();
 }
@@ -70,7 +69,7 @@ export async function refreshKeys() {
     if (current !== watch) return;
     current.listed = undefined;
     current.denied = error.status === 401 || error.status === 403;
-    show('keys', notice('warn', 'Cannot list the keys', error.status === 401 ? 'Enter the admin token above.' : error.message));
+    show('keys', notice('warn', 'Cannot list the keys', error.message));
     show('value');
   } finally {
     current.busy = false;
