@@ -36,6 +36,7 @@ final class AdminRoutes implements AutoCloseable {
                     "dom.js",
                     "events.js",
                     "findings.js",
+                    "focus.js",
                     "format.js",
                     "groups.js",
                     "icon.svg",

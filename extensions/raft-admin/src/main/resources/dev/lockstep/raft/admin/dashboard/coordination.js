@@ -1,6 +1,7 @@
 // The locks, leases and maps of one of this node's coordination groups.
 import { get, list, post } from './api.js';
-import { badge, byId, html, notice, onButton, reveal, show, table, valueOf } from './dom.js';
+import { badge, byId, html, notice, onButton, show, table, valueOf } from './dom.js';
+import { Answer, goTo } from './focus.js';
 import { UNKNOWN, count, plural, visible, words } from './format.js';
 import { bindKeyControls, refreshKeys, restartWatch, selectMap } from './keys.js';
 import { Pager } from './pager.js';
@@ -13,6 +14,7 @@ const lists = [
   panel('maps', describeMaps),
 ];
 
+const revocation = new Answer('revocation', 'leases');
 let usedToken = '';
 
 export function bindCoordinationControls() {
@@ -22,7 +24,7 @@ export function bindCoordinationControls() {
   onButton('leases', revoke);
   onButton('maps', button => {
     selectMap(button.dataset.map);
-    byId('map').scrollIntoView({ block: 'nearest' });
+    goTo('map');
   });
   bindKeyControls();
 }
@@ -52,12 +54,12 @@ function useToken() {
 function startOver() {
   lists.forEach(each => each.reset());
   selectMap('');
-  show('revocation');
+  revocation.show();
 }
 
 /** @type {(route: string, describe: (rows: any[]) => Element) => {refresh: () => void, reset: () => void}} */
 function panel(route, describe) {
-  const pager = new Pager(`${route}-pages`, load);
+  const pager = new Pager(route, load);
   let latestRequest = 0;
   let loading = false;
   let failed = false;
@@ -152,8 +154,8 @@ async function revoke(button) {
   const { lease, client } = button.dataset;
   const name = `lease ${lease} of ${client}`;
   if (!confirm(`Revoke ${name}? After its TTL, its locks pass on and its keys are deleted.`)) return;
-  show('revocation', await post('leases/revoke', { group: valueOf('coordination-group'), lease }, valueOf('token')).then(
+  revocation.show(await post('leases/revoke', { group: valueOf('coordination-group'), lease }, valueOf('token')).then(
     () => notice('good', `Revoked ${name}`, 'It ends when its TTL has passed.'),
     error => notice('bad', error.refused ? `Did not revoke ${name}` : `May have revoked ${name}`, error.message)));
-  reveal('revocation', button);
+  revocation.reveal(button);
 }

@@ -77,16 +77,6 @@ export function show(id, ...content) {
   }
 }
 
-/**
- * Scrolls until an answer, which sticks to the bottom of the window, is whole and does not cover its button.
- * @type {(id: string, button: Element) => void}
- */
-export function reveal(id, button) {
-  const answer = byId(id);
-  if (!button.isConnected) return answer.scrollIntoView({ block: 'nearest' });
-  scrollBy(0, Math.max(0, button.closest('tr').getBoundingClientRect().bottom + answer.offsetHeight - innerHeight));
-}
-
 /** @type {(target: Element, source: Element) => void} */
 function patch(target, source) {
   const wanted = [...source.childNodes];

@@ -1,6 +1,7 @@
 // The table of groups. The node filters, sorts and pages them, so the browser holds one page at a time.
 import { get } from './api.js';
 import { badge, byId, html, notice, show, table } from './dom.js';
+import { goTo } from './focus.js';
 import { UNKNOWN, count, groupLink, known, roleBadge } from './format.js';
 
 const PAGE_SIZE = 25;
@@ -23,8 +24,14 @@ export function bindGroupControls() {
   });
   byId('state').addEventListener('change', () => turnTo(0));
   byId('node').addEventListener('change', () => turnTo(0));
-  byId('previous').addEventListener('click', () => turnTo(offset - PAGE_SIZE));
-  byId('next').addEventListener('click', () => turnTo(offset + PAGE_SIZE));
+  byId('previous').addEventListener('click', () => turnBy(-PAGE_SIZE));
+  byId('next').addEventListener('click', () => turnBy(PAGE_SIZE));
+}
+
+/** @param {number} rows */
+function turnBy(rows) {
+  goTo('groups');
+  turnTo(offset + rows);
 }
 
 /** @param {import('./api.js').ClusterInfo} cluster */

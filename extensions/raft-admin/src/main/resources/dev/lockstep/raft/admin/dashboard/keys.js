@@ -1,12 +1,17 @@
 // Watches the keys of the selected map. A value is fetched only when the user asks for it.
 import { post } from './api.js';
-import { byId, html, note, notice, onButton, reveal, show, table, valueOf } from './dom.js';
+import { byId, html, note, notice, onButton, show, table, valueOf } from './dom.js';
+import { Answer } from './focus.js';
 import { UNKNOWN, bytes, visible } from './format.js';
 import { Pager } from './pager.js';
 
 const WAIT_MILLIS = 5000;
 
-const pager = new Pager('keys-pages', restartWatch);
+const pager = new Pager('keys', restartWatch);
+const answer = new Answer('value', 'keys', () => {
+  shownKey = '';
+  restartWatch();
+});
 let map = '';
 let shownKey = '';
 /** @type {Element | undefined} the button whose value has yet to be shown */
@@ -34,7 +39,7 @@ export function selectMap(name) {
   byId('map').hidden = !map;
   show('map-name', `Keys of ${visible(map)}`);
   show('keys');
-  show('value');
+  answer.show();
   pager.reset();
   restartWatch();
 }
@@ -60,20 +65,30 @@ export async function refreshKeys() {
     const value = shownKey ? await call('get', { key: shownKey }).then(describeValue, describeFailure) : [];
     if (current !== watch) return;
     current.listed = { afterRevision: page.revision, history: page.history };
-    show('keys', describeKeys(page.entries));
-    show('value', ...value);
+    showKeys(describeKeys(page.entries));
+    answer.show(...value);
     pager.show(page.next);
-    if (clicked) reveal('value', clicked);
+    if (clicked) answer.reveal(clicked);
     clicked = undefined;
   } catch (error) {
     if (current !== watch) return;
     current.listed = undefined;
     current.denied = error.status === 401 || error.status === 403;
-    show('keys', notice('warn', 'Cannot list the keys', error.message));
-    show('value');
+    showKeys(notice('warn', 'Cannot list the keys', error.message));
+    answer.show();
   } finally {
     current.busy = false;
   }
+}
+
+/**
+ * The map ends the page, so it can scroll to the top of the window only once it has content.
+ * @param {Element} content
+ */
+function showKeys(content) {
+  const isFirst = !byId('keys').hasChildNodes();
+  show('keys', content);
+  if (isFirst && byId('map').contains(document.activeElement)) byId('map').scrollIntoView();
 }
 
 /** @type {(operation: string, request: object) => Promise<any>} */
@@ -94,7 +109,7 @@ function describeKeys(entries) {
 /** @param {import('./api.js').MapEntry} entry */
 const describeValue = ({ key, value, encoding }) => [
   note(`Value of ${visible(key)}${encoding === 'base64' ? ', in Base64' : ''}`),
-  html('pre', { class: 'scroll' }, value.split('\n').map(visible).join('\n')),
+  html('pre', {}, value.split('\n').map(visible).join('\n')),
 ];
 
 /** @param {Error} error */

@@ -6,6 +6,7 @@ import { refreshDetail } from './detail.js';
 import { byId, notice, show } from './dom.js';
 import { showEvents } from './events.js';
 import { findings, refreshFindings, showFindings } from './findings.js';
+import { avoidPinnedBoxes } from './focus.js';
 import { nodeLink, time } from './format.js';
 import { bindGroupControls, refreshGroups } from './groups.js';
 import { showNodes, verdict } from './nodes.js';
@@ -105,6 +106,7 @@ byId('pause').addEventListener('click', () => {
 });
 addEventListener('hashchange', refreshDetail);
 addEventListener('resize', showCharts);
+avoidPinnedBoxes();
 bindGroupControls();
 bindCoordinationControls();
 // A request that hangs must not keep old data looking current.

@@ -1,5 +1,6 @@
 // Steps through a list whose pages each name the position of the next.
 import { byId, html, show } from './dom.js';
+import { goTo } from './focus.js';
 
 const PAGE_SIZE = 25;
 
@@ -11,16 +12,17 @@ export class Pager {
   #id;
 
   /**
-   * @param {string} id the element that holds the buttons
+   * @param {string} list the element that holds the list. The buttons are in the one with the suffix `-pages`
    * @param {() => void} turned
    */
-  constructor(id, turned) {
-    this.#id = id;
-    byId(id).addEventListener('click', ({ target }) => {
+  constructor(list, turned) {
+    this.#id = `${list}-pages`;
+    byId(this.#id).addEventListener('click', ({ target }) => {
       if (!(target instanceof HTMLButtonElement)) return;
       if (target.name === 'previous') this.#positions.pop();
       else if (this.#next) this.#positions.push(this.#next);
       this.#next = undefined;
+      goTo(list);
       turned();
     });
   }
