@@ -27,7 +27,7 @@ export function showNodes(cluster, findings) {
     ['Applied', node => count(known(node.info?.onlyGroup).applied), 'number'],
     ['Lag (entries)', node => (node.lagUnknown ? UNKNOWN : count(node.lagEntries)), 'number'],
     ['Memory', memory],
-    ['Fullest quota', quota, 'number'],
+    ['Fullest quota', quota],
     ['Safe to stop', node => (node.safeToStop ? 'Yes' : 'No')],
     ['Notes', node => note(notes(node)), 'prose'],
   ]));
@@ -108,24 +108,29 @@ function state({ node, state, error, info }, all) {
   return info.findings && !noCheckRan(all) ? ['good', 'Ready'] : ['plain', 'Not checked'];
 }
 
+/** @param {{usedBytes: number, limitBytes: number}} use */
+const share = ({ usedBytes, limitBytes }) => `${bytes(usedBytes)} of ${bytes(limitBytes)}`;
+
 /**
- * Shows the use of the budget, and each use in a tooltip.
- * @param {ClusterNode} node
+ * Folds the parts of a figure beneath it. A tooltip would need a mouse.
+ * @type {(figure: string, parts: string[]) => Element}
  */
+const breakdown = (figure, parts) => html('details', {}, html('summary', {}, figure), ...parts.map(note));
+
+/** @param {ClusterNode} node */
 function memory({ info }) {
   if (!info?.memory) return UNKNOWN;
-  const { usedBytes, limitBytes, bytesByUse } = info.memory;
-  const title = Object.entries(bytesByUse).map(([use, value]) => `${use}: ${bytes(value)}`).join('\n');
-  return html('span', { title }, `${bytes(usedBytes)} of ${bytes(limitBytes)}`);
+  const uses = Object.entries(info.memory.bytesByUse).map(([use, value]) => `${use}: ${bytes(value)}`);
+  return breakdown(share(info.memory), uses);
 }
 
 /** @param {ClusterNode} node */
 function quota({ info }) {
   const quotas = info?.memory?.quotas ?? [];
   if (quotas.length === 0 || (info.onlyGroup && known(info.onlyGroup).applied == null)) return UNKNOWN;
-  const title = quotas
-    .map(each => `${each.group}, ${each.name}: ${bytes(each.usedBytes)} of ${bytes(each.limitBytes)}`).join('\n');
-  return html('span', { title }, `${count(100 * quotas[0].usedBytes / quotas[0].limitBytes)}%`);
+  const [fullest] = quotas;
+  return breakdown(`${count(100 * fullest.usedBytes / fullest.limitBytes)}% · ${share(fullest)}`,
+    quotas.map(each => `${each.group}, ${each.name}: ${share(each)}`));
 }
 
 /** @param {ClusterNode} node */
