@@ -19,7 +19,8 @@ let usedToken = '';
 
 export function bindCoordinationControls() {
   byId('coordination-group').addEventListener('change', startOver);
-  byId('token').addEventListener('change', useToken);
+  // Leaving the field after a paste reports the same token again, which must not clear the lists under a click.
+  byId('token').addEventListener('change', () => valueOf('token') === usedToken || useToken());
   byId('token').addEventListener('input', event => event.inputType === 'insertFromPaste' && useToken());
   onButton('leases', revoke);
   onButton('maps', button => {
@@ -42,9 +43,7 @@ export async function refreshCoordination() {
   refreshKeys();
 }
 
-/** Leaving the field after a paste reports the same token again, which must not clear the lists under a click. */
 function useToken() {
-  if (valueOf('token') === usedToken) return;
   usedToken = valueOf('token');
   lists.forEach(each => each.reset());
   restartWatch();
