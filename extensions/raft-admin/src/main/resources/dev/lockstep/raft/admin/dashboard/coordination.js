@@ -72,7 +72,8 @@ function panel(route, describe) {
     if (request !== latestRequest) return;
     loading = false;
     denied = page.status === 401 || page.status === 403;
-    show(route, page instanceof Error ? notice('warn', `Cannot list the ${route}`, page.message) : describe(page[route]));
+    show(route,
+      page instanceof Error ? notice('warn', `Cannot list the ${route}`, page.message) : describe(page[route]));
     pager.show(page.next);
     // A list that fails shrinks to one notice, which must not take the user's place out of view.
     if (page instanceof Error && !failed) document.activeElement.closest('.list')?.scrollIntoView({ block: 'nearest' });

@@ -71,8 +71,8 @@ const has = (findings, severity) => findings.some(finding => finding.severity ==
 /** @param {ClusterNode} node */
 function notes({ error, info, reason }) {
   const pending = info?.pendingGroups?.join(', ');
-  return [error || info?.problems.join('; ') || reason, pending && `pending until the other nodes open them: ${pending}`]
-    .filter(Boolean).join('; ');
+  const waiting = pending && `pending until the other nodes open them: ${pending}`;
+  return [error || info?.problems.join('; ') || reason, waiting].filter(Boolean).join('; ');
 }
 
 /** @type {(cluster: ClusterInfo, findings: Finding[]) => Condition} */
