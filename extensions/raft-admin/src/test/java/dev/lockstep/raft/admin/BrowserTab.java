@@ -181,6 +181,50 @@ final class BrowserTab implements AutoCloseable {
         call("Input.insertText", Map.of("text", text));
     }
 
+    /** Replaces the text of a field as a paste does, without the system's clipboard. */
+    void paste(String selector, String text) throws IOException {
+        evaluate(
+                """
+                (e => {
+                  e.focus();
+                  e.value = %s;
+                  e.dispatchEvent(new InputEvent('input', { inputType: 'insertFromPaste' }));
+                })(document.querySelector('%s'))"""
+                        .formatted(GSON.toJson(text), selector));
+    }
+
+    enum Key {
+        TAB("Tab", 9, 0),
+        SHIFT_TAB("Tab", 9, 8),
+        ESCAPE("Escape", 27, 0);
+
+        private final String domName;
+        private final int code;
+        private final int modifiers;
+
+        Key(String domName, int code, int modifiers) {
+            this.domName = domName;
+            this.code = code;
+            this.modifiers = modifiers;
+        }
+    }
+
+    void press(Key key) throws IOException {
+        for (String type : List.of("rawKeyDown", "keyUp")) {
+            call(
+                    "Input.dispatchKeyEvent",
+                    Map.of(
+                            "type",
+                            type,
+                            "key",
+                            key.domName,
+                            "windowsVirtualKeyCode",
+                            key.code,
+                            "modifiers",
+                            key.modifiers));
+        }
+    }
+
     /** Answers all further confirmation dialogs. */
     void confirm(boolean answer) throws IOException {
         evaluate("window.confirm = () => " + answer);

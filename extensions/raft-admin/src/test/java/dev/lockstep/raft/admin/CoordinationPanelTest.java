@@ -3,6 +3,7 @@ package dev.lockstep.raft.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.lockstep.raft.admin.BrowserTab.Key;
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.DistributedMap;
 import dev.lockstep.raft.coordination.FencedLock;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -24,6 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Uses the dashboard's coordination panel in a browser. */
 @Tag("slow")
 class CoordinationPanelTest {
+    private static final ConditionFactory SOON =
+            await().pollDelay(Duration.ZERO).atMost(Duration.ofSeconds(30));
     private static final String TOKEN = "a-long-enough-token";
     private static final String MARKUP = "<i>x</i>\"&amp;\u202e";
     private static final String SHOWN = "<i>x</i>\"&amp;\\u202e";
@@ -110,6 +114,16 @@ class CoordinationPanelTest {
                     sees(tab, "#value", "Value of k10");
                     assertThat(tab.isInView("#value")).isTrue();
                     assertThat(tab.isInView("#keys button:focus")).isTrue();
+                    focusStaysVisible(Key.TAB, "#keys");
+
+                    tab.click("#pause");
+                    sees(tab, "#connection", "Paused");
+                    focusStaysVisible(Key.SHIFT_TAB, "#keys");
+
+                    press("#value button", "");
+                    assertThat(tab.text("#value")).isEmpty();
+                    assertThat(tab.isInView("#keys button:focus")).isTrue();
+                    SOON.until(() -> !tab.text("#keys").contains("Hide"));
                 });
     }
 
@@ -123,6 +137,8 @@ class CoordinationPanelTest {
                     assertThat(tab.isInView("#revocation")).isTrue();
                     assertThat(tab.text("#leases:focus-within")).isNotEmpty();
 
+                    focusStaysVisible(Key.TAB, "#leases");
+
                     press("#leases tr:nth-child(9) button", "token.value = '';");
                     sees(tab, "#revocation", "Did not revoke");
                     for (String list : List.of("#locks", "#leases", "#maps")) {
@@ -130,7 +146,78 @@ class CoordinationPanelTest {
                     }
                     assertThat(tab.isInView("#revocation")).isTrue();
                     assertThat(tab.text("#leases:focus-within")).isNotEmpty();
+
+                    tab.press(Key.ESCAPE);
+                    assertThat(tab.text("#revocation")).isEmpty();
                 });
+    }
+
+    @Test
+    void turnedPageAndWatchedKeysAreInViewOnAPhone() throws IOException {
+        onPhone(
+                () -> {
+                    press("#leases-pages [name=next]", "");
+                    sees(tab, "#leases-pages", "Page 2");
+                    assertThat(tab.isInView("#leases tbody tr")).isTrue();
+                    press("#leases-pages [name=previous]", "");
+                    sees(tab, "#leases-pages", "Page 1");
+                    assertThat(tab.isInView("#leases tbody tr")).isTrue();
+
+                    press("#maps button", "");
+                    sees(tab, "#keys", "k34");
+                    assertThat(tab.isInView("#keys tbody tr")).isTrue();
+                });
+    }
+
+    @Test
+    void pastedTokenIsTriedAndItsRefusalIsInView() throws IOException {
+        onPhone(
+                () -> {
+                    tab.click("#maps button");
+                    tab.paste("#token", "a-wrong-token");
+                    for (String list : List.of("#locks", "#leases", "#maps", "#keys")) {
+                        sees(tab, list, "The token was refused");
+                    }
+                    assertThat(tab.isInView("#locks")).isTrue();
+
+                    tab.paste("#token", TOKEN);
+                    sees(tab, "#leases", "Revoke");
+                    sees(tab, "#keys", "k34");
+                });
+    }
+
+    @Test
+    void panelSaysThatThereIsNoQuorumAndRecovers() throws IOException {
+        String peers = String.join(",", ports.next("n1"), ports.next("n2"), ports.next("n3"));
+        AdminServer admin = AdminServer.builder().token(TOKEN).build();
+        try (RaftHost n1 = host("n1", peers).extension(admin).start();
+                Coordination coordination = Coordination.open(n1)) {
+            try (RaftHost n2 = host("n2", peers).start();
+                    RaftHost n3 = host("n3", peers).start();
+                    Coordination _ = Coordination.open(n2);
+                    Coordination _ = Coordination.open(n3)) {
+                coordination.map("m").put("k", "v");
+                var unused = coordination.lease(Duration.ofMinutes(5));
+                showOnPhone(admin);
+                tab.click("#pause"); // keeps the lease's button until it is pressed
+            }
+            press("#leases button", "pause.click();");
+            sees(tab, "#verdict", "cannot serve without them");
+            for (String list : List.of("#locks", "#leases", "#maps")) {
+                sees(tab, list, "Cannot list");
+            }
+            sees(tab, "#revocation", "evoke");
+            assertThat(tab.text("#revocation")).containsAnyOf("Did not revoke", "May have revoked");
+            assertThat(tab.isInView("#revocation")).isTrue();
+            assertThat(tab.text("#connection")).isEmpty();
+
+            // The client closes first, because it needs the quorum to release its leases.
+            try (RaftHost n2 = host("n2", peers).start();
+                    Coordination _ = Coordination.open(n2);
+                    coordination) {
+                sees(tab, "#maps", "Watch keys");
+            }
+        }
     }
 
     @Test
@@ -156,26 +243,38 @@ class CoordinationPanelTest {
         void run() throws IOException;
     }
 
-    /** Runs the steps in a small window that lists 12 leases and a map of 25 keys. */
+    /** Runs the steps in a small window that lists 31 leases and a map of 25 keys. */
     private void onPhone(Steps steps) throws IOException {
         AdminServer admin = AdminServer.builder().token(TOKEN).build();
         try (RaftHost host = start(admin);
                 Coordination coordination = Coordination.open(host)) {
-            for (int i = 0; i < 12; i++) {
+            for (int i = 0; i < 31; i++) {
                 var unused = coordination.lease(Duration.ofMinutes(5));
             }
             for (int i = 10; i < 35; i++) {
                 coordination.map("m").put("k" + i, "a line\n".repeat(40));
             }
-            tab.open(admin.url());
-            tab.resize(375, 667);
-            sees(tab, "#leases", "Enter the admin token");
-            tab.type("#token", TOKEN);
-            tab.type("#coordination-group", "");
-            sees(tab, "#leases", "Revoke");
-            sees(tab, "#maps", "25");
-            tab.confirm(true);
+            showOnPhone(admin);
             steps.run();
+        }
+    }
+
+    private static void showOnPhone(AdminServer admin) throws IOException {
+        tab.open(admin.url());
+        tab.resize(375, 667);
+        sees(tab, "#leases", "Enter the admin token");
+        tab.type("#token", TOKEN);
+        tab.type("#coordination-group", "");
+        sees(tab, "#leases", "Revoke");
+        sees(tab, "#maps", "Watch keys");
+        tab.confirm(true);
+    }
+
+    /** Moves the focus through more of a list's buttons than fit in the window. */
+    private static void focusStaysVisible(Key key, String list) throws IOException {
+        for (int i = 0; i < 12; i++) {
+            tab.press(key);
+            SOON.until(() -> tab.isInView(list + " button:focus"));
         }
     }
 
@@ -187,21 +286,20 @@ class CoordinationPanelTest {
     }
 
     private RaftHost start(AdminServer admin) throws IOException {
-        String peer = ports.next("n1");
+        return host("n1", ports.next("n1")).extension(admin).start();
+    }
+
+    private RaftHost.Builder host(String node, String peers) throws IOException {
         ports.letHostsListen();
         return RaftHost.builder()
                 .cluster("test")
-                .node("n1")
-                .peers(peer)
-                .storage(FileStorage.in(directory.resolve("n1")).withSegmentBytes(1 << 20))
-                .transport(NettyTransport.plaintext())
-                .extension(admin)
-                .start();
+                .node(node)
+                .peers(peers)
+                .storage(FileStorage.in(directory.resolve(node)).withSegmentBytes(1 << 20))
+                .transport(NettyTransport.plaintext());
     }
 
     private static void sees(BrowserTab tab, String selector, String... texts) {
-        await().pollDelay(Duration.ZERO)
-                .atMost(Duration.ofSeconds(30))
-                .untilAsserted(() -> assertThat(tab.text(selector)).contains(texts));
+        SOON.untilAsserted(() -> assertThat(tab.text(selector)).contains(texts));
     }
 }

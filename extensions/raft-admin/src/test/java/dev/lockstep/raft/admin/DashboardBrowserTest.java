@@ -141,8 +141,11 @@ class DashboardBrowserTest {
 
         sees("#groups a", ZEBRA + ",orders,g10,g11");
         longNamesAndMessagesFit();
+        tab.resize(375, 667);
+        tab.evaluate("next.scrollIntoView()");
         tab.click("#next");
         sees("#range", "26–32 of 32");
+        assertThat(tab.isInView("#groups tbody tr")).isTrue();
         tab.type("#filter", "G17");
         SOON.untilAsserted(() -> assertThat(tab.text("#groups a")).isEqualTo("g17"));
 

@@ -89,6 +89,92 @@ class DashboardFiguresTest {
         usedBytes.set(140);
         sees("#verdict .bad", "Writes are refused");
         sees("#findings", "the data quota is full in group orders");
+        quotaAndMemoryFiguresNeedNoMouse();
+    }
+
+    @Test
+    void fullQuotaLeadsAlsoWhileAFollowerIsDown() throws IOException {
+        startCluster("n1", "n2", "n3");
+        usedBytes.set(140);
+        stop("n3");
+        view("n1");
+        sees("#verdict strong", "Writes are refused");
+        sees("#verdict", "the data quota is full", "Group orders still has a quorum. Start n3.");
+        assertThat(tab.text("#verdict")).doesNotContain("still serves");
+    }
+
+    @Test
+    void throughputIsUnknownWhileTheLeaderCannotBeAsked() throws IOException {
+        startCluster("n1", "n2", "n3");
+        view("n2");
+        sees("#throughput", "entries/s");
+        hosts.get("n1").extension(AdminServer.class).close();
+        write(40);
+        sees("#throughput", "– entries/s");
+        // The line has ended: it no longer reaches the right edge, where the grid ends.
+        assertThat(
+                        tab.evaluate(
+                                """
+                                (([line, grid]) => line.x + line.width < grid.x + grid.width)(
+                                  ['path', 'line'].map(tag => throughput.querySelector(tag).getBBox()))"""))
+                .isEqualTo("true");
+    }
+
+    @Test
+    void nodeThatRestartsAloneShowsNoPlaceholders() throws IOException {
+        startCluster("n1", "n2", "n3");
+        write(5);
+        for (String node : List.of("n3", "n2", "n1")) {
+            stop(node);
+        }
+        start("n1", FOLLOWS).open("orders", new Orders(false));
+        view("n1");
+        sees("#groups", "n1, n2, n3");
+        sees("#detail", "commit index –");
+        assertThat(tab.text("#groups [data-title=Commit], [data-title=Applied]")).matches("–(,–)+");
+
+        // A replica reports this until it has loaded its state, which is too brief to poll.
+        tab.intercept(
+                "url => url",
+                """
+                text => JSON.stringify(JSON.parse(text, (key, value) => !value?.role ? value : {
+                  ...value, role: 'FOUNDING', term: 0, members: undefined }))""");
+        sees("#groups", "No leader\t–\t–\t–\t–\t–\t–\t–");
+        sees("#detail", "Reported by n1 · term – · commit index –");
+        assertThat(tab.text("#nodes [data-title=Role], #nodes [data-title=Term]"))
+                .matches("–(,–)+");
+    }
+
+    @Test
+    void missingLeaderIsAnAlarmOnlyIfTheNextPollConfirmsIt() throws IOException {
+        startCluster("n1");
+        view("n1");
+        sees("#findings", "backup");
+        // Each route's first response is from the middle of a leadership transfer.
+        tab.evaluate(
+                """
+                (window.alarms = new Set(), window.polls = { cluster: 0, doctor: 0 }, window.lasts = false,
+                  new MutationObserver(() => document.querySelectorAll('.bad').forEach(e => alarms.add(e.innerText)))
+                    .observe(document.body, { subtree: true, childList: true }))""");
+        tab.intercept(
+                "url => url",
+                """
+                (text, url) => {
+                  const json = JSON.parse(text);
+                  if (url.startsWith('v1/cluster')) {
+                    json.nodes[0].info.ready = Math.random() + 1;
+                    if (polls.cluster++ === 0 || lasts) json.unavailableGroups = 1;
+                  } else if (url.startsWith('v1/doctor') && (polls.doctor++ === 0 || lasts)) {
+                    json.findings.push({ check: 'ready', severity: 'CRITICAL', nodes: [], message: 'no leader' });
+                  }
+                  return JSON.stringify(json);
+                }""");
+        SOON.until(() -> tab.evaluate("polls.cluster > 1 && polls.doctor > 1").equals("true"));
+        assertThat(tab.evaluate("[...alarms]")).isEmpty();
+
+        tab.evaluate("lasts = true");
+        sees("#verdict .bad", "1 group without a confirmed quorum");
+        sees("#findings", "Critical ready");
     }
 
     @Test
@@ -220,6 +306,15 @@ class DashboardFiguresTest {
         stop("n1");
         sees("#verdict", "1 of 3 nodes responding");
         assertThat(tab.text("#elections")).doesNotContain(election);
+    }
+
+    private static void quotaAndMemoryFiguresNeedNoMouse() throws IOException {
+        sees("#nodes", "140% · 140 B of 100 B");
+        tab.click("#nodes [data-title^=Fullest] summary");
+        tab.click("#nodes [data-title=Memory] summary");
+        sees("#nodes", "orders, data: 140 B of 100 B");
+        assertThat(tab.text("#nodes [data-title=Memory] p")).containsPattern("\\w+: \\d");
+        assertThat(tab.overflows()).isEmpty();
     }
 
     private void startCluster(String... nodes) throws IOException {
