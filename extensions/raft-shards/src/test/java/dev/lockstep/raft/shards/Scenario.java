@@ -33,6 +33,7 @@ final class Scenario {
     final SeededRandom random;
     private final Path backups;
     private final List<Set<Long>> acknowledged = new ArrayList<>();
+    private final List<CompletableFuture<ShardPlan>> requests = new ArrayList<>();
     private long lastValue;
     private boolean writing = true;
 
@@ -103,7 +104,7 @@ final class Scenario {
     /** Requests a host list, which may be refused or lost. */
     void request(List<String> list) {
         if (!hosts.running().isEmpty()) {
-            var unused = hosts.shards(random.pick(hosts.running())).setHosts(list);
+            requests.add(hosts.shards(random.pick(hosts.running())).setHosts(list));
         }
     }
 
@@ -158,6 +159,11 @@ final class Scenario {
         hosts.pass(100);
         List<NodeId> nodes = Nodes.parse(list);
         hosts.await("all hosts are connected", () -> hosts.all().stream().allMatch(this::seesAll));
+        // An open request may take effect after the last one. That of a crashed host never ends.
+        boolean unusedDone =
+                hosts.time.runUntil(
+                        () -> requests.stream().allMatch(CompletableFuture::isDone),
+                        TimeUnit.SECONDS.toNanos(15));
         ShardStatus status;
         do { // an earlier request may still be on its way
             ShardPlan unused =

@@ -109,8 +109,12 @@ class ShardsTest {
         hosts.crash("n4");
         hosts.pass(15_000);
 
+        // The directory needs no copy for its own move, which may have begun before the crash.
+        boolean hasMoved =
+                Nodes.of(hosts.leader(-1).members().membership().voters())
+                        .contains(NodeId.of("n4"));
         assertThat(hosts.shards("n2").status().moves())
-                .hasSize(5)
+                .hasSize(hasMoved ? 4 : 5)
                 .allMatch(
                         move -> move.reason() == Reason.HOST_DOWN && move.detail().contains("n4"));
         assertThat(hosts.join(hosts.shards("n2").setHosts(nodes(1, 3))).copies()).isZero();
