@@ -17,15 +17,17 @@ public record PortCertificates(
         trusted = List.copyOf(trusted);
     }
 
-    /** Returns the port's certificate and its issuers below the first that has a trusted key. */
+    /** Returns the port's certificate and its issuers below a root or a trusted key. */
     public List<X509Certificate> own() {
         return chain.stream()
-                .takeWhile(each -> each.equals(chain.get(0)) || !hasTrustedKey(each))
+                .takeWhile(each -> each.equals(chain.get(0)) || !isAnchor(each))
                 .toList();
     }
 
-    private boolean hasTrustedKey(X509Certificate issuer) {
-        return trusted.stream().anyMatch(ca -> ca.getPublicKey().equals(issuer.getPublicKey()));
+    /** The other side uses its own copy of a root, whatever the chain has. */
+    private boolean isAnchor(X509Certificate issuer) {
+        return issuer.getSubjectX500Principal().equals(issuer.getIssuerX500Principal())
+                || trusted.stream().anyMatch(ca -> ca.getPublicKey().equals(issuer.getPublicKey()));
     }
 
     /** Returns the trusted CAs, without the port's own certificate if that is self-signed. */

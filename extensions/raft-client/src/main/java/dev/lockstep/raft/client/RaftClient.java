@@ -8,6 +8,7 @@ import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.node.GroupClient;
+import dev.lockstep.raft.runtime.options.TextFile;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.TlsMigration;
 import dev.lockstep.raft.transport.netty.TlsOptions;
@@ -90,7 +91,7 @@ public final class RaftClient implements AutoCloseable {
             throw new IllegalArgumentException(
                     "a token must have 1 to " + MAX_TOKEN_CHARS + " characters");
         }
-        return token;
+        return TextFile.requireExpanded(token, "the token");
     }
 
     static Duration checkTimeout(String name, Duration timeout) {

@@ -23,7 +23,7 @@ final class ForeignSyntax {
     private static final List<Form> IN_SECRETS =
             List.of(
                     form("quotation marks around it", "^" + QUOTE + ".*" + QUOTE + "$"),
-                    form("the form of a variable", "^(\\$\\w+|%\\w+%)$"),
+                    form("the form of a variable", "^(\\$\\{.*}|\\$\\(.*\\)|\\$\\w+|%\\w+%)$"),
                     form("a trailing comment", "\\h(#|;|//)"),
                     INVISIBLE);
 

@@ -180,7 +180,7 @@ record TransportConfig(
 
     private static char[] password(Settings settings, String store) {
         String key = store + "-password";
-        return settings.get(key, value -> Values.secret(value.toString(), key), "").toCharArray();
+        return settings.get(key, value -> Values.password(value.toString(), key), "").toCharArray();
     }
 
     static IllegalArgumentException conflict(Settings settings, String one, String other) {

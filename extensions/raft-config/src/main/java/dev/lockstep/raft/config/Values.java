@@ -37,11 +37,17 @@ final class Values {
         return text;
     }
 
-    /** Refuses a variable. Other syntax only warns, because a secret may have any character. */
+    /** Reads a secret that admits callers, and so must not be the text of a template. */
     static String secret(String text, String origin) {
-        String secret =
+        return password(
                 TextFile.requireExpanded(
-                        TextFile.withoutByteOrderMark(text), "the secret in " + origin);
+                        TextFile.withoutByteOrderMark(text), "the secret in " + origin),
+                origin);
+    }
+
+    /** Only warns, because a password may have any character, and a wrong one opens no store. */
+    static String password(String text, String origin) {
+        String secret = TextFile.withoutByteOrderMark(text);
         ForeignSyntax.inSecret(secret)
                 .ifPresent(
                         syntax ->

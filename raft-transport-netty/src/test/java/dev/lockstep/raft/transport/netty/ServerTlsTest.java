@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.lockstep.raft.spi.PortCertificates;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,6 +38,21 @@ class ServerTlsTest {
     }
 
     @Test
+    void keyStoreWithOnlyItsLeafNeedsNoCa() throws Exception {
+        TestCertificate own = TestCertificate.root("ca", "EC").issue("own", "EC");
+        KeyStore keys = KeyStore.getInstance("JKS");
+        keys.load(null, null);
+        keys.setKeyEntry(
+                "own", own.keys().getPrivate(), new char[0], new Certificate[] {own.certificate()});
+
+        assertThat(
+                        ServerTls.open(TlsOptions.ofKeyStore(keys, new char[0]))
+                                .certificates("port")
+                                .own())
+                .containsExactly(own.certificate());
+    }
+
+    @Test
     void onlyItsOwnCaIsInUse() throws Exception {
         TestCertificate ca = TestCertificate.root("ca", "EC");
         TestCertificate own = ca.issue("own", "EC");
@@ -57,5 +74,7 @@ class ServerTlsTest {
                 .containsExactly(own.certificate());
         assertThat(new PortCertificates("port", chain, List.of(root.certificate())).own())
                 .contains(expired.certificate());
+        assertThat(new PortCertificates("port", chain, List.of()).own())
+                .doesNotContain(root.certificate());
     }
 }

@@ -42,7 +42,7 @@ final class ClientTrust {
                     Stream.of(ssl.engine().getSession().getPeerCertificates())
                             .map(X509Certificate.class::cast)
                             .toArray(X509Certificate[]::new);
-            return tls.identifies(chain) ? chain : null;
+            return tls.identifies(ssl.engine(), chain) ? chain : null;
         } catch (SSLPeerUnverifiedException noCertificate) {
             return null;
         }

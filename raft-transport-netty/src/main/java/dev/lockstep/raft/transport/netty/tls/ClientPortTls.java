@@ -10,8 +10,10 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
+import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -19,6 +21,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
@@ -66,13 +69,15 @@ public final class ClientPortTls {
     }
 
     public static ClientPortTls forClient(KeySources sources) throws IOException {
-        if (!sources.hasTrust()) {
+        ClientPortTls client =
+                sources.hasKey()
+                        ? withKey(sources, null, Credentials::dialling, false)
+                        : forAnonymousClient(sources);
+        if (client.trusted().isEmpty()) {
             throw new IOException(
-                    "a client needs the hosts' CAs. Set client.tls.trusted, or call TlsOptions.withTrusted");
+                    "a client needs the hosts' CAs, but no trusted certificate is named. Set client.tls.trusted, or call TlsOptions.withTrusted");
         }
-        return sources.hasKey()
-                ? withKey(sources, null, Credentials::dialling, false)
-                : forAnonymousClient(sources);
+        return client;
     }
 
     /** Creates the credentials of a client that has no certificate. */
@@ -178,9 +183,11 @@ public final class ClientPortTls {
                 && !material.trusted().isEmpty();
     }
 
-    /** Returns whether the current CAs identify the client that has presented a chain. */
-    public boolean identifies(X509Certificate[] chain) {
-        return identifiesClients() && trusts(current.trusted, chain);
+    /** Returns whether the current CAs identify the client of a connection by its chain. */
+    public boolean identifies(SSLEngine engine, X509Certificate[] chain) {
+        return identifiesClients()
+                && PeerTrustManager.hasAccepted(engine)
+                && trusts(current.trusted, chain);
     }
 
     /** Returns whether any of these CAs vouches for a client's chain, which must not be empty. */
@@ -197,18 +204,35 @@ public final class ClientPortTls {
         }
     }
 
-    /** Creates a JDK context that trusts the current CAs, or else the JDK's, and has no key. */
+    /** Creates a JDK context that has no key, and adds the JDK's CAs unless others were named. */
     public SSLContext trustOnlyContext() throws GeneralSecurityException, IOException {
         SSLContext context = SSLContext.getInstance("TLS");
-        List<X509Certificate> trusted = current.trusted;
-        context.init(null, trusted.isEmpty() ? null : PemContext.trust(trusted), null);
+        List<X509Certificate> trusted = new ArrayList<>(current.trusted);
+        if (!identifiesClients()) {
+            var factory =
+                    TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+            factory.init((KeyStore) null);
+            trusted.addAll(
+                    List.of(
+                            ((X509TrustManager) factory.getTrustManagers()[0])
+                                    .getAcceptedIssuers()));
+        }
+        context.init(null, PemContext.trust(trusted), null);
         return context;
     }
 
     /** Reloads changed credentials, and logs each new failure. May block on disk I/O. */
     public synchronized void reload() {
         try {
-            current = loader.load(current);
+            Loaded previous = current;
+            current = loader.load(previous);
+            if (!current.source.equals(previous.source)
+                    && current.source instanceof KeyMaterial next) {
+                TransportLog.LOG.info(
+                        "Loaded the certificate of {}, valid until {}",
+                        next.leaf().getSubjectX500Principal(),
+                        next.notAfter());
+            }
             lastFailure = null;
         } catch (IOException | RuntimeException e) {
             String failure = String.valueOf(e.getMessage());

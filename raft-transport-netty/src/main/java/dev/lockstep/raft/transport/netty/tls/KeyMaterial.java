@@ -93,7 +93,9 @@ record KeyMaterial(
                         && Objects.equals(keys.loaded, trust.loaded)
                         && sources.trusted().equals(sources.certificate());
         return KeyStores.trusted(
-                open(trust, sources.trusted(), files), sameStore ? chain : List.of());
+                open(trust, sources.trusted(), files),
+                sameStore ? chain : List.of(),
+                sources.trustIsImplied());
     }
 
     static String trustSource(KeySources sources) {
@@ -124,7 +126,7 @@ record KeyMaterial(
     KeyMaterial requireNamedTrust(String keys) throws IOException {
         if (trusted.isEmpty()) {
             throw new IOException(
-                    "no trusted CA is named, so no certificate could be verified. Set %strusted, or call TlsOptions.withTrusted"
+                    "no trusted certificate is named, so none could be verified. Set %strusted, or call TlsOptions.withTrusted"
                             .formatted(keys));
         } else if (impliedIssuer == null) {
             return this;
@@ -174,9 +176,15 @@ record KeyMaterial(
         return Collections.min(validated().map(each -> each.getNotAfter().toInstant()).toList());
     }
 
-    /** Peers do not check the dates of a trusted CA, or of the certificates above it. */
+    /** Peers do not check the dates of a root, a trusted CA, or the certificates above it. */
     private Stream<X509Certificate> validated() {
-        return Stream.concat(Stream.of(leaf()), chain.stream().takeWhile(each -> !isAnchor(each)));
+        return Stream.concat(
+                Stream.of(leaf()),
+                chain.stream()
+                        .takeWhile(
+                                each ->
+                                        !isAnchor(each)
+                                                && !CertificateChains.isIssuedBy(each, each)));
     }
 
     private boolean isAnchor(X509Certificate certificate) {

@@ -102,12 +102,13 @@ final class KeyStores {
     }
 
     /**
-     * Returns the trusted certificate entries, at least one.
+     * Returns the trusted certificate entries.
      *
      * @param chain the host's chain if it came from this store, otherwise empty. OpenSSL marks no
      *     entry as trusted, so the JDK shows the CA of such a file only at the top of the chain
      */
-    static List<X509Certificate> trusted(KeyStore store, List<X509Certificate> chain)
+    static List<X509Certificate> trusted(
+            KeyStore store, List<X509Certificate> chain, boolean mayBeEmpty)
             throws GeneralSecurityException {
         List<X509Certificate> trusted = new ArrayList<>();
         synchronized (store) {
@@ -123,6 +124,9 @@ final class KeyStores {
             if (chain.size() > 1 || CertificateChains.isIssuedBy(top, top)) {
                 return List.of(top);
             }
+        }
+        if (mayBeEmpty) {
+            return List.of();
         }
         throw new GeneralSecurityException(
                 "it holds no trusted certificate. Add the CA with keytool -importcert, or"

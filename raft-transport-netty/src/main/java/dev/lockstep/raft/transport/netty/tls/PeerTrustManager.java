@@ -16,14 +16,15 @@ import org.jspecify.annotations.Nullable;
 
 /** Wraps the JDK's PKIX trust manager, so that a refusal names the certificate. */
 final class PeerTrustManager extends X509ExtendedTrustManager {
+    private static final String REFUSED = "dev.lockstep.chain-refused";
+
     private final X509ExtendedTrustManager delegate;
     private final boolean defersClients;
 
     /**
      * Creates a manager.
      *
-     * @param defersClients whether a handshake accepts any client's chain, which the port then
-     *     checks itself
+     * @param defersClients whether a handshake goes on although the client's chain is refused
      */
     PeerTrustManager(X509Certificate[] authorities, boolean defersClients)
             throws GeneralSecurityException {
@@ -105,9 +106,19 @@ final class PeerTrustManager extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, @Nullable SSLEngine engine)
             throws CertificateException {
-        if (!defersClients) {
+        try {
             check(chain, () -> delegate.checkClientTrusted(chain, type, engine));
+        } catch (CertificateException e) {
+            if (!defersClients || engine == null) {
+                throw e;
+            }
+            engine.getHandshakeSession().putValue(REFUSED, true);
         }
+    }
+
+    /** Returns false if a handshake has ended although the client's chain was refused. */
+    static boolean hasAccepted(SSLEngine engine) {
+        return engine.getSession().getValue(REFUSED) == null;
     }
 
     @Override
