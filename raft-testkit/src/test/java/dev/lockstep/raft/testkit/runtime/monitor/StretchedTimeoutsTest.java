@@ -101,7 +101,15 @@ class StretchedTimeoutsTest {
     @ParameterizedTest
     @CsvSource({"1, 400", "8, 400", "8, 800", "16, 800"})
     void repeatedBlipsStopCausingElections(int loops, long gapMillis) throws IOException {
-        start(1, loops, 48);
+        int elections = 0;
+        for (int seed = 1; seed <= 4; seed++) { // single runs vary tenfold
+            elections += electionsInBlips(seed, loops, gapMillis);
+        }
+        assertThat(elections / 4).as("of 288 stalls of a group").isLessThan(29);
+    }
+
+    private int electionsInBlips(long seed, int loops, long gapMillis) throws IOException {
+        start(seed, loops, 48);
         for (int round = 0; round < 12; round++) {
             if (round == 6) {
                 hosts.forEach(each -> each.elections = 0);
@@ -111,9 +119,7 @@ class StretchedTimeoutsTest {
         }
 
         assertThat(Collections.max(writeToAll())).isLessThanOrEqualTo(4_000);
-        assertThat(hosts.stream().mapToInt(each -> each.elections).sum())
-                .as("of 288 stalls of a group")
-                .isLessThan(29);
+        return hosts.stream().mapToInt(each -> each.elections).sum();
     }
 
     private List<Long> run(Situation situation, int seed) {
