@@ -173,6 +173,7 @@ class VoterRemovalSimulationTest {
         restoreMillis = 15_000;
         String dead = led ? "n1" : "n2";
         cluster.kill(dead);
+        pass(led ? 0 : 2_000); // until then, its last response shows the same leader that it runs
 
         Configuration made = request("n3", swap(dead).build()).join();
 

@@ -344,7 +344,7 @@ class DivergenceSimulationTest {
         CompletableFuture<Long> ready = group.on(node).awaitReady();
         pass(10_000);
 
-        assertThat(read).isCompleted();
+        assertThat(read).isCompletedExceptionally();
         assertThat(ready).isNotCompleted();
         assertThat(halted()).containsExactly(node);
     }
