@@ -3,7 +3,6 @@ package dev.lockstep.raft.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.lockstep.raft.admin.BrowserTab.Key;
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.DistributedMap;
 import dev.lockstep.raft.coordination.FencedLock;
@@ -114,11 +113,11 @@ class CoordinationPanelTest {
                     sees(tab, "#value", "Value of k10");
                     assertThat(tab.isInView("#value")).isTrue();
                     assertThat(tab.isInView("#keys button:focus")).isTrue();
-                    focusStaysVisible(Key.TAB, "#keys");
+                    focusStaysVisible(BrowserTab.Key.TAB, "#keys");
 
                     tab.click("#pause");
                     sees(tab, "#connection", "Paused");
-                    focusStaysVisible(Key.SHIFT_TAB, "#keys");
+                    focusStaysVisible(BrowserTab.Key.SHIFT_TAB, "#keys");
 
                     press("#value button", "");
                     assertThat(tab.text("#value")).isEmpty();
@@ -137,7 +136,7 @@ class CoordinationPanelTest {
                     assertThat(tab.isInView("#revocation")).isTrue();
                     assertThat(tab.text("#leases:focus-within")).isNotEmpty();
 
-                    focusStaysVisible(Key.TAB, "#leases");
+                    focusStaysVisible(BrowserTab.Key.TAB, "#leases");
 
                     press("#leases tr:nth-child(9) button", "token.value = '';");
                     sees(tab, "#revocation", "Did not revoke");
@@ -147,7 +146,7 @@ class CoordinationPanelTest {
                     assertThat(tab.isInView("#revocation")).isTrue();
                     assertThat(tab.text("#leases:focus-within")).isNotEmpty();
 
-                    tab.press(Key.ESCAPE);
+                    tab.press(BrowserTab.Key.ESCAPE);
                     assertThat(tab.text("#revocation")).isEmpty();
                 });
     }
@@ -271,7 +270,7 @@ class CoordinationPanelTest {
     }
 
     /** Moves the focus through more of a list's buttons than fit in the window. */
-    private static void focusStaysVisible(Key key, String list) throws IOException {
+    private static void focusStaysVisible(BrowserTab.Key key, String list) throws IOException {
         for (int i = 0; i < 12; i++) {
             tab.press(key);
             SOON.until(() -> tab.isInView(list + " button:focus"));

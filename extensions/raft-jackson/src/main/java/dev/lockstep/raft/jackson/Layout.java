@@ -43,7 +43,10 @@ final class Layout {
     /** Whether a value can be, or contain, something that changes. */
     boolean mutable;
 
-    /** Whether this collection is the value of a component, and not an item of another. */
+    /**
+     * Whether this collection is a component of a Java record, whose type does not tell if it
+     * changes.
+     */
     boolean isComponent;
 
     /** Whether a value can be, or contain, an array. */
@@ -133,7 +136,9 @@ final class Layout {
         for (int i = 0; i < parts.size(); i++) {
             layout.parts[i] = build(parts.get(i), all, named);
             layout.parts[i].isComponent =
-                    layout.kind == Kind.RECORD || layout.kind == Kind.OPTIONAL;
+                    layout.kind == Kind.OPTIONAL
+                            || (shape instanceof RecordShape record
+                                    && !KotlinClasses.isKotlin(record.type()));
         }
         return layout;
     }

@@ -46,8 +46,7 @@ class KotlinAnnotationsTest {
     fun nameOnTheParameterOrGetterIsOnlyRead() {
         val value = ReadOnly("x", UserId("y"), true, 1)
         assertThat(warnings { assertThat(roundTrip(value)).contains("first", "second", "isThird", "fourth") })
-            .hasSize(4)
-            .allMatch { "only used for reading" in it && "@field:JsonProperty" in it }
+            .isEmpty()
         assertThat(decode<ReadOnly>("""{"ReadOnly":{"a":"x","b":"y","c":true,"d":1}}""")).isEqualTo(value)
     }
 

@@ -5,7 +5,10 @@ import org.assertj.core.api.Assertions.assertThat
 import org.assertj.core.api.Assertions.assertThatThrownBy
 import org.junit.jupiter.api.Test
 
-/** The expected texts and hashes are those of release 0.10.0 for the classes in [Records]. */
+/**
+ * The expected texts and hashes are those of release 0.10.0 for the classes in [Records]. Its snapshots omit empty
+ * collections, and its parts have only one key each.
+ */
 class KotlinReleasesTest {
     object Records {
         @JvmRecord
@@ -53,17 +56,20 @@ class KotlinReleasesTest {
 
     private inline fun <reified C : Any, reified S : Any> assertAsReleased(command: C, state: S, released: String) {
         val holder = holder(state)
+        val shape = JsonFormat(S::class.java, Purpose.STATE).shape()
+        val ownKeys = Columns.of(Layout.allOf(shape).first()).map { it.key }
         val stored =
             listOf(
                 codec<C>().encode(command).asString(),
                 codec<C>().commandSchema()!!.description(),
                 JsonCodecs.ofEvents(S::class.java).encode(state).asString(),
-                holder.json(),
-                "${holder.stateHasher()!!.scheme()} ${holder.hash()} ${holder.parts().hashCode()}",
+                holder.json().replace(Regex(""""(empty|tags)":\[],"""), ""),
+                "${holder.stateHasher()!!.scheme()} ${holder.hash()} ${holder.parts().filterKeys { it in ownKeys }.hashCode()}",
             )
         assertThat(stored).isEqualTo(released.lines())
         assertThat(decode<C>(stored[0])).isEqualTo(command)
         assertThat(holder.load(stored[3])).isEqualTo(state)
+        assertThat(holder.load(holder.json())).isEqualTo(state)
         assertThat(resultCodec<S>().decode(Payload.of(stored[2]))).isEqualTo(state)
     }
 

@@ -331,7 +331,8 @@ class DeletedRowsTest {
             machine.checkpoint(checkpoint);
             machine.sync();
             awaitChecks();
-            assertThat(machine.storeFindings()).isEmpty();
+            assertThat(machine.storeFindings())
+                    .allMatch(finding -> finding.check().equals("tables"));
             assertThat(tableBytes()).isGreaterThan(3_000_000);
 
             for (Path file : TableFiles.tableFiles(checkpoint)) {

@@ -52,8 +52,13 @@ class RocksGroupTest {
 
     /** Counts commands. The command "later" sets a timer, whose command is "due". */
     private static final class Counts extends RocksStateMachine<String, String, Long> {
+        /** No compaction replaces the files that a test damages. */
         Counts(Path directory) {
-            super(CODECS, directory);
+            super(
+                    CODECS,
+                    directory,
+                    RocksSettings.defaults()
+                            .withOption("level0_file_num_compaction_trigger", "20"));
         }
 
         @Override
