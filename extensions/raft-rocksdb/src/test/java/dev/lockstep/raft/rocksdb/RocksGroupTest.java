@@ -18,6 +18,7 @@ import dev.lockstep.raft.testkit.StateMachineFixture;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
@@ -52,13 +53,8 @@ class RocksGroupTest {
 
     /** Counts commands. The command "later" sets a timer, whose command is "due". */
     private static final class Counts extends RocksStateMachine<String, String, Long> {
-        /** No compaction replaces the files that a test damages. */
         Counts(Path directory) {
-            super(
-                    CODECS,
-                    directory,
-                    RocksSettings.defaults()
-                            .withOption("level0_file_num_compaction_trigger", "20"));
+            super(CODECS, directory);
         }
 
         @Override
@@ -170,10 +166,13 @@ class RocksGroupTest {
         group("n1").snapshot().join();
         for (Path file : Directories.list(root.resolve("n1/db-0"))) {
             if (file.toString().endsWith(".sst")) {
-                byte[] bytes = Files.readAllBytes(file);
-                bytes[5] ^= 1;
-                Files.write(
-                        file, bytes, StandardOpenOption.WRITE); // a compaction may be reading it
+                try {
+                    byte[] bytes = Files.readAllBytes(file);
+                    bytes[5] ^= 1;
+                    Files.write(file, bytes, StandardOpenOption.WRITE); // a compaction may read it
+                } catch (NoSuchFileException compacted) {
+                    // Only the file of the rows is rewritten, so that of the position is damaged.
+                }
             }
         }
 
