@@ -17,7 +17,7 @@ let latest = notChecked('The first results have yet to arrive.');
 let askedAt = 0;
 let askedFor = '';
 let asking = false;
-let wasReady = true;
+let wasReady = false; // the first results are shown at once
 
 /** Returns the latest causes, worst first, and then the checks that could not run. */
 export const findings = () => latest;
