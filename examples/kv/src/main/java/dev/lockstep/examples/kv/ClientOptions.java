@@ -129,9 +129,15 @@ final class ClientOptions {
             throw new IllegalArgumentException(
                     "--redis-tls-certificate and --redis-tls-key must be set together");
         }
-        ServerTls loaded =
-                ServerTls.open(
-                        TlsOptions.ofServer(certificate, key).withProtocols("TLSv1.3", "TLSv1.2"));
+        ServerTls loaded;
+        try {
+            loaded =
+                    ServerTls.open(
+                            TlsOptions.ofServer(certificate, key)
+                                    .withProtocols("TLSv1.3", "TLSv1.2"));
+        } catch (IOException e) {
+            throw new IOException("TLS for Redis clients: " + e.getMessage(), e);
+        }
         if (Files.isRegularFile(certificate) && Files.isRegularFile(key)) {
             polls.add(loaded::reload);
         }

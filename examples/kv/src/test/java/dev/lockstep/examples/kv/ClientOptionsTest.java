@@ -148,7 +148,7 @@ class ClientOptionsTest {
                                         Map.of(),
                                         "--redis-tls-certificate=" + file,
                                         "--redis-tls-key=" + file))
-                .hasMessageContaining(file + " does not exist");
+                .hasMessageContaining(file + ": this TLS file does not exist");
     }
 
     @Test
@@ -163,7 +163,7 @@ class ClientOptionsTest {
                                         Map.of(),
                                         "--redis-tls-certificate=" + directory.resolve("a.crt"),
                                         "--redis-tls-key=" + directory.resolve("b.key")))
-                .hasMessageContaining("b.key is the key of");
+                .hasMessageContaining("b.key can't be used: its key does not match");
     }
 
     @Test

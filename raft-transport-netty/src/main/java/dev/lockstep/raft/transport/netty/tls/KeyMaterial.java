@@ -43,7 +43,7 @@ record KeyMaterial(
         KeySources.Store keys = sources.keyStore();
         String source = certificateSource(sources);
         if (!sources.hasKey()) {
-            throw new IOException("a port needs a certificate and its key, but only CAs are given");
+            throw new IOException("a port needs a certificate and its key, but none is named");
         }
         try {
             KeyPair pair;
