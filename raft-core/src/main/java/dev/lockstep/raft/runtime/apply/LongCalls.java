@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * Cancels a replica's restore, check and hash when it closes, so that the application can close its
@@ -16,8 +17,8 @@ import java.util.concurrent.TimeUnit;
  * using. Thread-safe.
  */
 public final class LongCalls {
-    /** The threads that are in a call. Guarded by {@code this}. */
-    private final List<Thread> running = new ArrayList<>();
+    /** The threads that are in a call; an idle group keeps no list. Guarded by {@code this}. */
+    private List<Thread> running = List.of();
 
     private final Runnable onRead;
     private volatile boolean isCancelled;
@@ -35,13 +36,15 @@ public final class LongCalls {
     void run(Call call) throws IOException {
         synchronized (this) {
             checkNotCancelled();
-            running.add(Thread.currentThread());
+            running = Stream.concat(running.stream(), Stream.of(Thread.currentThread())).toList();
         }
         try {
             call.run();
         } finally {
             synchronized (this) {
-                running.remove(Thread.currentThread());
+                List<Thread> others = new ArrayList<>(running);
+                others.remove(Thread.currentThread());
+                running = List.copyOf(others);
                 if (isCancelled) {
                     Thread.interrupted(); // the thread goes on to serve other groups
                 }

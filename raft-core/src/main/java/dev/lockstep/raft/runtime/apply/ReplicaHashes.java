@@ -5,8 +5,6 @@ import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
-import dev.lockstep.raft.spi.Clock;
-import dev.lockstep.raft.spi.StateMachine;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
@@ -21,10 +19,7 @@ public final class ReplicaHashes {
     private static final long NEVER = Long.MAX_VALUE;
 
     private final Applier applier;
-    private final StateMachine machine;
-    private final Applier.Listener listener;
     private final HashBudget hostBudget;
-    private final Clock clock;
 
     /** Null unless the state machine has a hasher. */
     private @Nullable StateHashing hashing;
@@ -47,17 +42,10 @@ public final class ReplicaHashes {
         THROWS
     }
 
-    ReplicaHashes(
-            Applier applier,
-            StateMachine machine,
-            Applier.Listener listener,
-            HashBudget hostBudget,
-            Clock clock) {
+    ReplicaHashes(Applier applier, HashBudget hostBudget) {
         this.applier = applier;
-        this.machine = machine;
-        this.listener = listener;
+
         this.hostBudget = hostBudget;
-        this.clock = clock;
     }
 
     /**
@@ -119,7 +107,7 @@ public final class ReplicaHashes {
         if (entry.index() >= replayIndex) {
             replayIndex = NEVER;
             if (!isReplay) {
-                listener.replaySkipped();
+                applier.listener.replaySkipped();
             }
         }
         if (!isReplay && (!hasState || entry.kind() != EntryKind.COMPARE_STATE)) {
@@ -149,15 +137,15 @@ public final class ReplicaHashes {
             report(OptionalLong.empty());
         } else if (kind.isUrgent()
                 || account == null
-                || account.delayNanos(clock.nanoTime()) == 0) {
+                || account.delayNanos(applier.clock.nanoTime()) == 0) {
             report(tryPlainHash());
         }
     }
 
     private void report(OptionalLong state) {
         StateHash hash = withState(state);
-        listener.hashed(hash);
-        listener.mayRecord(hash);
+        applier.listener.hashed(hash);
+        applier.listener.mayRecord(hash);
     }
 
     private StateHash withState(OptionalLong state) {
@@ -169,7 +157,7 @@ public final class ReplicaHashes {
 
     /** Returns the state machine's hash version. */
     long version() {
-        return machine.stateHashVersion().orElse(0);
+        return applier.machine.stateHashVersion().orElse(0);
     }
 
     /**
@@ -180,12 +168,12 @@ public final class ReplicaHashes {
         HashBudget.Account account = account();
         if (!applier.isRunning()
                 || applier.changedIndex() <= coveredIndex
-                || (account != null && !account.endsBy(deadlineNanos, clock.nanoTime()))) {
+                || (account != null && !account.endsBy(deadlineNanos, applier.clock.nanoTime()))) {
             then.run();
         } else if (hashing != null) {
             hashing.hashLast(deadlineNanos, then);
         } else {
-            listener.mayRecord(withState(tryPlainHash()));
+            applier.listener.mayRecord(withState(tryPlainHash()));
             then.run();
         }
     }
@@ -208,12 +196,13 @@ public final class ReplicaHashes {
     }
 
     private OptionalLong plainHash() {
-        long startNanos = clock.nanoTime();
-        OptionalLong hash = Objects.requireNonNull(machine.stateHash(), "stateHash returned null");
+        long startNanos = applier.clock.nanoTime();
+        OptionalLong hash =
+                Objects.requireNonNull(applier.machine.stateHash(), "stateHash returned null");
         if (hash.isPresent() && hashing == null && comparesOnOpen) {
             HashBudget.Account account =
                     Objects.requireNonNullElseGet(plain, hostBudget::ofPlainHash);
-            long nowNanos = clock.nanoTime();
+            long nowNanos = applier.clock.nanoTime();
             account.hashed(nowNanos, nowNanos - startNanos);
             plain = account;
         }

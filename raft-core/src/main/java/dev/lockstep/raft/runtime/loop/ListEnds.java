@@ -16,13 +16,27 @@ public final class ListEnds<T> {
     /** The appends per copy. A group that is too slow to keep it young has few stores to save. */
     private static final int APPENDS_PER_COPY = 16;
 
+    private static final ListEnds<?> UNUSED = new ListEnds<>();
+
+    static {
+        UNUSED.appends = APPENDS_PER_COPY;
+    }
+
     public @Nullable T first;
     public @Nullable T last;
     private int appends;
 
+    /**
+     * Returns shared ends, which must not be written. They are due for a copy at the first append.
+     */
+    @SuppressWarnings("unchecked") // they hold no item
+    public static <T> ListEnds<T> unused() {
+        return (ListEnds<T>) UNUSED;
+    }
+
     /** Counts an append, and returns whether the owner should store a {@link #copy} first. */
     public boolean isDueForCopy() {
-        return ++appends >= APPENDS_PER_COPY;
+        return appends >= APPENDS_PER_COPY || ++appends >= APPENDS_PER_COPY;
     }
 
     public ListEnds<T> copy() {

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * expires first.
  */
 final class ProposalList {
-    private ListEnds<Proposal> ends = new ListEnds<>();
+    private ListEnds<Proposal> ends = ListEnds.unused();
 
     private int size;
 

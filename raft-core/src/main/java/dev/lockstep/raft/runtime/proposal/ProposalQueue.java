@@ -10,7 +10,7 @@ import java.util.Objects;
  * constant time, and a burst leaves no array behind. A proposal is in one queue at most.
  */
 final class ProposalQueue {
-    private ListEnds<Proposal> ends = new ListEnds<>();
+    private ListEnds<Proposal> ends = ListEnds.unused();
     private int size;
 
     int size() {
