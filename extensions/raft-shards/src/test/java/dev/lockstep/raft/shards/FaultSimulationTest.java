@@ -110,7 +110,7 @@ class FaultSimulationTest {
     }
 
     /** Run more with {@code -Dseeds=N}, from {@code -Dlockstep.seed=FIRST}. */
-    @Tag("slow")
+    @Tag("long")
     @Test
     void moreRandomFaults() throws IOException {
         long first = Long.getLong("lockstep.seed", 4);

@@ -43,6 +43,7 @@ class DemoIT {
     }
 
     @Test
+    @Tag("long")
     void serversExitWithTheDemo() throws Exception {
         Process demo = start("--data", directory.resolve("data").toString());
         List<ProcessHandle> servers = new ArrayList<>();
@@ -72,6 +73,7 @@ class DemoIT {
     }
 
     @Test
+    @Tag("long")
     void dashboardOpensGreen() throws Exception {
         Optional<String> browser = findBrowser();
         assumeTrue(
