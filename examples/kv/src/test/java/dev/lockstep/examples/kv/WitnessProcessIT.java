@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs two servers and a witness as processes that share one configuration file. */
-@Tag("slow")
+@Tag("long")
 class WitnessProcessIT {
     private static final List<String> NODES = List.of("n1", "n2", "w");
 

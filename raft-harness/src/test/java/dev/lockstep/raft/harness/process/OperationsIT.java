@@ -18,16 +18,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The procedures of the operations manual under load, administered only through the CLI. */
-@Tag("slow")
+@Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class OperationsIT {
     private static final List<String> NODES = List.of("n1", "n2", "n3", "n4", "n5", "n6");
     private static final List<String> FIRST_THREE = NODES.subList(0, 3);
     private static final List<String> LAST_FIVE = NODES.subList(1, 6);
-
-    /** All members, or a founder and the member that replaced another. */
-    private static final List<String> RESTARTED =
-            Boolean.getBoolean("lockstep.long") ? LAST_FIVE : List.of("n2", "n6");
 
     private static final int CHECK_FAILED = 1;
 
@@ -68,7 +64,7 @@ class OperationsIT {
             load.awaitProgress("n1");
             grow(cluster, load);
             replaceDeadLeader(cluster, load);
-            for (String node : RESTARTED) {
+            for (String node : LAST_FIVE) {
                 drainAndRestart(cluster, node);
                 load.awaitProgress(node);
             }

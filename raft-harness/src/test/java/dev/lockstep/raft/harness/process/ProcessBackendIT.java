@@ -103,7 +103,7 @@ class ProcessBackendIT {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("long")
     void crashOfTheLeaderIsReportedAndTheOthersContinue() throws Exception {
         ScriptedCluster cluster = extension.cluster();
         try (RecordedLoad load = cluster.startLoad()) {
