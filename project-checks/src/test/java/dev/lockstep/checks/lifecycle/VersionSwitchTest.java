@@ -38,6 +38,7 @@ class VersionSwitchTest {
         deploy(site, hosts, Release.SWITCHABLE);
         site.compact(); // the old release must read what the new one has stored
         deploy(site, List.of("n1"), Release.FIRST);
+        site.pass(Duration.ofMillis(50)); // until the leaders hear that its trial is over
         checkHeldBack(site);
         Runbook.shutDown(site, "n1");
         checkHeldBack(site);
