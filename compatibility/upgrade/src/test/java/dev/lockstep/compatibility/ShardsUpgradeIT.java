@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  *   <li>Commands: each version's {@code lockstep} sets the hosts.
  * </ul>
  */
+@Tag("long")
 class ShardsUpgradeIT {
     private static final String[] NODES = {"n1", "n2", "n3", "n4"};
     private static final List<String> SHARDS =

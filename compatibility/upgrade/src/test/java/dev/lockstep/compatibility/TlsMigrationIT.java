@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * have commands in flight in renewing sessions. Every command must be applied once and in order,
  * and the remote clients must follow without a restart.
  */
+@Tag("long")
 class TlsMigrationIT {
     private static final List<String> NODES = List.of("n1", "n2", "n3");
     private static final String PASSWORD = "secret";

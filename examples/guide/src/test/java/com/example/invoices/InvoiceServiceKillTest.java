@@ -44,6 +44,7 @@ class InvoiceServiceKillTest {
     @TempDir Path directory;
 
     @Test
+    @Tag("long")
     void everyInvoiceHasItsOwnNumberOnPostgresql() throws Exception {
         assertDistinctNumbers("postgresql");
     }

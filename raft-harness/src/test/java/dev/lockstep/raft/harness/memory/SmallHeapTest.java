@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * bytes to 1 MiB. A client in each process and a remote one send without waiting. No host may run
  * out of memory or halt, and every group must make progress afterwards.
  */
-@Tag("slow")
+@Tag("long")
 class SmallHeapTest {
     private static final Duration PHASE_TIME =
             Duration.ofSeconds(Long.getLong("lockstep.heap.seconds", 2));

@@ -39,7 +39,7 @@ class ProcessBackendIT {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("long")
     void hostsCannotDialAroundAPartition() throws Exception {
         ScriptedCluster cluster = extension.cluster();
         ProcessCluster backend = cluster.backend();
