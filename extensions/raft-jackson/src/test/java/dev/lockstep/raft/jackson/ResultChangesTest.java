@@ -161,7 +161,10 @@ class ResultChangesTest {
 
         assertThatThrownBy(() -> previous.codecs().results().decode(zero))
                 .hasMessageContaining("@JsonProperty");
-        assertThat(warnings(() -> next.check().rollFrom(previous)))
+        assertThatThrownBy(() -> next.check().rollFrom(previous))
+                .hasMessageContainingAll("the previous release cannot decode", "cents");
+        previous.check().record(recordings, "1");
+        assertThat(warnings(() -> next.check().allowResultChange().verify(recordings)))
                 .anyMatch(line -> line.contains("no longer has the component /Balance/cents"));
     }
 
@@ -243,24 +246,18 @@ class ResultChangesTest {
     }
 
     @Test
-    void returnedConstantIsAWarningOrWithThePreviousCodecsAFailure() {
+    void returnedConstantFailsWithOrWithoutThePreviousCodecs() {
         var check = CONSTANT.check().allowResultChange();
-        assertThat(warnings(() -> check.rollFrom(FIRST)))
-                .satisfiesExactly(
-                        decoded ->
-                                assertThat(decoded)
-                                        .startsWith("the previous release cannot decode")
-                                        .contains(
-                                                "BALCONY",
-                                                "first deploy a release that declares it"),
-                        described ->
-                                assertThat(described).contains("the new constant \"BALCONY\""));
+        assertThatThrownBy(() -> check.rollFrom(FIRST))
+                .hasMessageContainingAll(
+                        "the previous release cannot decode",
+                        "BALCONY",
+                        "first deploy a release that declares it");
         assertThatThrownBy(() -> check.rollFrom(FIRST, FIRST.codecs()))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageStartingWith("upgrading n1: the previous release cannot decode");
         assertThatThrownBy(() -> CONSTANT.check().rollFrom(FIRST))
-                .hasMessageContainingAll(
-                        "allowResultChange", "But the previous release cannot decode");
+                .hasMessageContaining("the previous release cannot decode");
     }
 
     @Test
@@ -268,10 +265,9 @@ class ResultChangesTest {
         var next = new Release<>(Subtype.Result.class, UNCHANGED, new Subtype.Waiting());
         Payload sample = next.codecs().commands().encode("sell");
         var check = UpgradeCheck.of(next).commands(sample).queries(sample).allowResultChange();
-        assertThat(warnings(() -> check.rollFrom(FIRST)))
-                .first()
-                .asString()
-                .contains("the previous release cannot decode", "of query", "no type \"Waiting\"");
+        assertThatThrownBy(() -> check.rollFrom(FIRST))
+                .hasMessageContainingAll(
+                        "the previous release cannot decode", "of query", "no type \"Waiting\"");
     }
 
     @Test
@@ -288,10 +284,8 @@ class ResultChangesTest {
                 new Release<>(
                         Required.Sold.class,
                         new Required.Sold(List.of(), Map.of(), Set.of(), "hello"));
-        assertThat(warnings(() -> next.check().allowResultChange().rollFrom(FIRST)))
-                .singleElement()
-                .asString()
-                .contains("the next release cannot decode", "\"note\"", "Optional");
+        assertThatThrownBy(() -> next.check().allowResultChange().rollFrom(FIRST))
+                .hasMessageContainingAll("the next release cannot decode", "\"note\"", "Optional");
     }
 
     @Test

@@ -150,9 +150,11 @@ final class Baseline {
     }
 
     private void requireResult(String call, Release release, Payload expected, Payload actual) {
-        String unreadable = release.isNext() ? readers.check(call, expected, actual) : null;
+        if (release.isNext()) {
+            readers.check(call, expected, actual);
+        }
         if (!sameResult(expected, actual)) {
-            throw differentResult(call, release, expected, actual, unreadable);
+            throw differentResult(call, release, expected, actual);
         }
     }
 
@@ -167,19 +169,14 @@ final class Baseline {
     }
 
     private static AssertionError differentResult(
-            String call,
-            Release release,
-            Payload expected,
-            Payload actual,
-            @Nullable String unreadable) {
+            String call, Release release, Payload expected, Payload actual) {
         return new AssertionError(
                 call
                         + " has a different result in "
                         + release
                         + difference(expected, actual)
                         + KEEP_EFFECT
-                        + " If only the result has changed, call allowResultChange()."
-                        + (unreadable == null ? "" : "\n  But " + unreadable));
+                        + " If only the result has changed, call allowResultChange().");
     }
 
     /** Checks a replica's state, and that both releases restore it without a loss. */

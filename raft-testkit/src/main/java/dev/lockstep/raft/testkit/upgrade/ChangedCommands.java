@@ -42,7 +42,8 @@ final class ChangedCommands {
                                 + " was applied, although its log can hold such commands. Add a"
                                 + " sample that leaves the new components at their defaults. If the"
                                 + " constructor fills a component, every such command is held back"
-                                + " during the deploy: declare that default with @DefaultsTo instead");
+                                + " during the deploy: declare that default with @DefaultsTo instead."
+                                + " If the component was renamed, keep its stored name with @JsonProperty");
             }
         }
     }

@@ -9,10 +9,7 @@ import dev.lockstep.raft.spi.DescribedFormat;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.diagnosis.Values;
 import java.lang.reflect.Field;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,25 +22,16 @@ final class ResultReaders {
                     + " OutcomeUnknown. Keep every constant and subtype, and declare a new component"
                     + " as Optional or with @DefaultsTo.";
 
-    /** A failure's message can contain the value, so samples can cause any number of them. */
-    private static final int MAX_WARNINGS = 10;
-
-    private final boolean fails;
     private @Nullable Codec<?> previous;
     private Codec<?> next;
     private List<String> additions = List.of();
-
-    /** The first warning for each failure of a codec. */
-    private final Map<String, String> unreadable = new LinkedHashMap<>();
 
     /**
      * Creates the readers.
      *
      * @param previous null to take the state machine's codec
-     * @param fails whether a result that cannot be decoded fails the test, or is a warning
      */
-    ResultReaders(@Nullable Codec<?> previous, Codec<?> next, boolean fails) {
-        this.fails = fails;
+    ResultReaders(@Nullable Codec<?> previous, Codec<?> next) {
         this.previous = previous;
         this.next = next;
     }
@@ -91,46 +79,31 @@ final class ResultReaders {
         }
     }
 
-    /**
-     * Returns why a release cannot decode the other's result of a call, or null if both can.
-     *
-     * @throws AssertionError instead, if that fails the test
-     */
-    @Nullable String check(String call, Payload older, Payload newer) {
-        if (older.equals(newer)) {
-            return null;
+    /** Throws an {@link AssertionError} if a release cannot decode the other's result of a call. */
+    void check(String call, Payload older, Payload newer) {
+        if (!older.equals(newer)) {
+            decode("previous", previous, call, newer, ResultTypes.REMEDY);
+            decode("next", next, call, older, NEXT_REMEDY);
         }
-        String forward = decode("previous", previous, call, newer, ResultTypes.REMEDY);
-        String backward = decode("next", next, call, older, NEXT_REMEDY);
-        return forward != null ? forward : backward;
     }
 
-    private @Nullable String decode(
+    private static void decode(
             String reader, @Nullable Codec<?> codec, String call, Payload result, String remedy) {
         if (codec == null) {
-            return null;
+            return;
         }
         try {
             Object unused = codec.decode(result);
-            return null;
         } catch (Exception
                 | AssertionError e) { // codecs in other JVM languages can throw checked exceptions
-            String problem =
+            throw new AssertionError(
                     "the %s release cannot decode the other's result %s of %s: %s\n  %s"
-                            .formatted(reader, Values.show(result), call, e, remedy);
-            if (fails) {
-                throw new AssertionError(problem, e);
-            }
-            if (unreadable.size() < MAX_WARNINGS) {
-                unreadable.putIfAbsent(reader + e, problem);
-            }
-            return problem;
+                            .formatted(reader, Values.show(result), call, e, remedy),
+                    e);
         }
     }
 
     List<String> warnings() {
-        List<String> warnings = new ArrayList<>(unreadable.values());
-        warnings.addAll(additions);
-        return warnings;
+        return additions;
     }
 }

@@ -137,9 +137,9 @@ public final class UpgradeCheck<C, Q> {
      * <p>Throughout, each replica's results, events and state must equal those of the previous
      * release after the same commands, and each release must restore the other's snapshots.
      *
-     * <p>A host also decodes the results of a leader that runs the other release. The check logs a
-     * warning if a typed state machine cannot, or if a JSON result has a new constant or subtype.
-     * To fail on a result that cannot be decoded, use {@link #rollFrom(Supplier, Codecs)}.
+     * <p>A host also decodes the results of a leader that runs the other release. The check fails
+     * if a typed state machine cannot. A new constant or subtype of a JSON result that no sample
+     * returns is a warning, because a new command may return it.
      *
      * @param previous returns a new instance of the previous release each time; a durable one needs
      *     its own empty store
@@ -148,26 +148,25 @@ public final class UpgradeCheck<C, Q> {
      * @throws IllegalStateException if there are no commands
      */
     public void rollFrom(Supplier<? extends StateMachine> previous) {
-        roll(previous, new ResultReaders(null, codecs.results(), false));
+        roll(previous, new ResultReaders(null, codecs.results()));
     }
 
     /**
-     * Tests a deploy like {@link #rollFrom(Supplier)}, and also fails if one release cannot decode
-     * the other's result for a sample. A new constant or subtype that no such result contains
-     * remains a warning, because a new command may return it.
+     * Tests a deploy like {@link #rollFrom(Supplier)}, and also decodes the results of a state
+     * machine that is not typed.
      *
      * @param previousCodecs the codecs of the previous release's hosts and clients
      * @since 0.10
      */
     public void rollFrom(
             Supplier<? extends StateMachine> previous, Codecs<?, ?, ?> previousCodecs) {
-        roll(previous, new ResultReaders(previousCodecs.results(), codecs.results(), true));
+        roll(previous, new ResultReaders(previousCodecs.results(), codecs.results()));
     }
 
     /**
-     * Tests a deploy like {@link #rollFrom(Supplier, Codecs)}, from the release in a jar. That
-     * release's state machine must have the name of the current one. Its constructor takes nothing,
-     * or the {@link Path} of an empty directory for its store.
+     * Tests a deploy like {@link #rollFrom(Supplier)}, from the release in a jar. That release's
+     * state machine must have the name of the current one. Its constructor takes nothing, or the
+     * {@link Path} of an empty directory for its store.
      *
      * @param jar a plain or Spring Boot jar, or a directory of classes. Classes that it lacks, and
      *     Lockstep's own, come from the test's class path
@@ -180,9 +179,7 @@ public final class UpgradeCheck<C, Q> {
             type = machines.get().getClass();
         }
         try (ReleasedJar release = new ReleasedJar(jar, type.getClassLoader())) {
-            roll(
-                    release.factoryOf(type.getName()),
-                    new ResultReaders(null, codecs.results(), true));
+            roll(release.factoryOf(type.getName()), new ResultReaders(null, codecs.results()));
         }
     }
 
@@ -194,7 +191,7 @@ public final class UpgradeCheck<C, Q> {
      */
     public void rollFrom(Path jar, PreviousRelease previous) {
         try (ReleasedJar release = new ReleasedJar(jar, factory.getClass().getClassLoader())) {
-            roll(release.factoryOf(previous), new ResultReaders(null, codecs.results(), true));
+            roll(release.factoryOf(previous), new ResultReaders(null, codecs.results()));
         }
     }
 
