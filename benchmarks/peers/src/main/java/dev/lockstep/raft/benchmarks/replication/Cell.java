@@ -19,6 +19,16 @@ record Cell(Suite suite, Load load, int groups, @Nullable StoreMode store) {
         this(suite, load, 1, null);
     }
 
+    /**
+     * Returns the writes of one compaction cycle, or 0 if the cell is measured by time. RocksDB
+     * compacts after four write buffers of 64 MiB, in which a row takes about 40 further bytes.
+     */
+    long cycleWrites() {
+        return store == null || store.isSlow() || load.isRead()
+                ? 0
+                : (4L * 64 << 20) / (load.bytes() + 40);
+    }
+
     Topology topology() {
         return suite.topology(groups, store);
     }
@@ -40,9 +50,8 @@ record Cell(Suite suite, Load load, int groups, @Nullable StoreMode store) {
         if (store != null && product.isRelease()) {
             String needed =
                     switch (store) {
-                        case UPDATE, WHOLE, SLOW, ALONE, PUT -> "RocksStateMachine";
+                        case UPDATE, LARGE, WHOLE, SLOW, ALONE, PUT -> "RocksStateMachine";
                         case UNHASHED -> "RocksSettings";
-                        case CACHED -> "RowCache";
                     };
             if (launcher.lacksClass(product, "dev.lockstep.raft.rocksdb." + needed)) {
                 return "this commit has no " + needed;

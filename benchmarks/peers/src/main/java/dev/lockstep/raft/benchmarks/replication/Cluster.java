@@ -31,7 +31,7 @@ final class Cluster implements AutoCloseable {
     private static final int POLL_MILLIS = 50;
     private static final int STABLE_POLLS = 5;
     private static final int QUIET_POLL_MILLIS = 100;
-    private static final int MAX_QUIET_POLLS = 20;
+    private static final Duration REST = Duration.ofSeconds(2);
     private static final int QUIET_CPU_MILLIS = 20;
 
     private interface Starter {
@@ -115,18 +115,23 @@ final class Cluster implements AutoCloseable {
     static <T> T ask(ChildJvm node, Worker.Action action, Class<T> type)
             throws IOException, InterruptedException {
         node.checkAlive();
-        node.send(new Worker.Request(action, null, 0));
+        node.send(new Worker.Request(action, null, 0, 0));
         return node.receiveWithin(type, TIMEOUT);
     }
 
     static Measurement run(ChildJvm leader, Load load, Duration length)
             throws IOException, InterruptedException {
-        leader.send(new Worker.Request(Worker.Action.RUN, load, length.toMillis()));
+        leader.send(new Worker.Request(Worker.Action.RUN, load, length.toMillis(), Long.MAX_VALUE));
         return leader.receiveWithin(Measurement.class, length.plus(TIMEOUT));
     }
 
-    /** Runs a load on the nodes that its route names, all at once. */
     Measurement run(Load load, Duration length) throws IOException, InterruptedException {
+        return run(load, length, Long.MAX_VALUE);
+    }
+
+    /** Runs a load on the nodes that its route names, all at once, until either limit. */
+    Measurement run(Load load, Duration length, long operations)
+            throws IOException, InterruptedException {
         List<ChildJvm> sources =
                 switch (load.route()) {
                     case LEADER, SKEWED, SESSION -> List.of(leader());
@@ -135,7 +140,7 @@ final class Cluster implements AutoCloseable {
                     case SPREAD, GROUP_LEADERS -> nodes;
                 };
         for (ChildJvm source : sources) {
-            source.send(new Worker.Request(Worker.Action.RUN, load, length.toMillis()));
+            source.send(new Worker.Request(Worker.Action.RUN, load, length.toMillis(), operations));
         }
         Measurement total = Measurement.NONE;
         for (ChildJvm source : sources) {
@@ -237,8 +242,13 @@ final class Cluster implements AutoCloseable {
     /** Tells the nodes that no load follows, and waits briefly for their background work to end. */
     void rest() throws IOException, InterruptedException {
         askAll(Worker.Action.REST, Boolean.class);
+        awaitQuiet(REST);
+    }
+
+    /** Waits until the nodes use almost no CPU, or the limit has passed. */
+    void awaitQuiet(Duration limit) throws InterruptedException {
         List<ProcessHandle> processes = processes();
-        for (int poll = 0; poll < MAX_QUIET_POLLS; poll++) {
+        for (int poll = 0; poll < limit.toMillis() / QUIET_POLL_MILLIS; poll++) {
             Duration before = CpuTime.ofLiving(processes);
             Thread.sleep(QUIET_POLL_MILLIS);
             if (CpuTime.ofLiving(processes).minus(before).toMillis() <= QUIET_CPU_MILLIS) {

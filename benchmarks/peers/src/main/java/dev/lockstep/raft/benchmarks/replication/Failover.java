@@ -61,7 +61,11 @@ record Failover(Launcher launcher, Report report, Duration warmUp) {
             Cluster.ask(follower, Worker.Action.START_PROBE, Boolean.class);
         }
         leader.send(
-                new Worker.Request(Worker.Action.RUN, CELL.load(), TimeUnit.MINUTES.toMillis(1)));
+                new Worker.Request(
+                        Worker.Action.RUN,
+                        CELL.load(),
+                        TimeUnit.MINUTES.toMillis(1),
+                        Long.MAX_VALUE));
         // Random, so that kills do not line up with heartbeats.
         Thread.sleep(ThreadLocalRandom.current().nextLong(300, 500));
         leader.checkAlive();

@@ -42,7 +42,7 @@ public final class FloorWorker {
                         StandardOpenOption.CREATE_NEW,
                         StandardOpenOption.WRITE,
                         StandardOpenOption.DELETE_ON_CLOSE);
-        block.put(Payloads.next(BLOCK_BYTES));
+        block.put(Payloads.RANDOM.next(BLOCK_BYTES));
         // Allocates the file, so that a sync has no metadata to write.
         while (written < FILE_BYTES) {
             writeBlock();
@@ -106,7 +106,7 @@ public final class FloorWorker {
 
     private static Measurement measure(LoadGenerator.Operation operation, Duration length)
             throws Exception {
-        new LoadGenerator(Load.writes(1), operation).run(length.dividedBy(2), 1);
-        return new LoadGenerator(Load.writes(1), operation).run(length, 1);
+        new LoadGenerator(Load.writes(1), operation).run(length.dividedBy(2), Long.MAX_VALUE, 1);
+        return new LoadGenerator(Load.writes(1), operation).run(length, Long.MAX_VALUE, 1);
     }
 }

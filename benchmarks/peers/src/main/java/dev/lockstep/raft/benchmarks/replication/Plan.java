@@ -31,8 +31,15 @@ final class Plan {
             names = "--cells",
             split = ",",
             defaultValue = "1x256,16x256,64x1024,512x128,128x16384",
-            description = "IN_FLIGHTxBYTES for writes and rocksdb.")
+            description = "IN_FLIGHTxBYTES for writes.")
     List<Load> cells = new ArrayList<>();
+
+    @Option(
+            names = "--store-cells",
+            split = ",",
+            defaultValue = "700x150",
+            description = "IN_FLIGHTxBYTES for rocksdb, where a round is one compaction cycle.")
+    List<Load> storeCells = new ArrayList<>();
 
     @Option(
             names = "--variant-cells",
@@ -69,7 +76,8 @@ final class Plan {
     List<Integer> groups = new ArrayList<>(List.of(16, 256, 1_000));
 
     @Option(names = "--stores", split = ",", description = "State machines in the rocksdb suite.")
-    List<StoreMode> stores = new ArrayList<>(List.of(StoreMode.values()));
+    List<StoreMode> stores =
+            new ArrayList<>(List.of(StoreMode.UPDATE, StoreMode.LARGE, StoreMode.PUT));
 
     @Option(names = "--reads", split = ",", description = "Reads in flight.")
     List<Integer> reads = new ArrayList<>(List.of(1, 64));
@@ -162,7 +170,8 @@ final class Plan {
 
     private Stream<Load> loads(Suite suite) {
         return switch (suite) {
-            case WRITES, ROCKSDB -> cells.stream();
+            case WRITES -> cells.stream();
+            case ROCKSDB -> storeCells.stream();
             case SESSIONS -> busyCells.stream().map(load -> load.via(Route.SESSION));
             case JSON -> busyCells.stream();
             case FOLLOWER, REMOTE -> busyCells.stream().map(load -> load.via(Route.FOLLOWER));

@@ -29,7 +29,7 @@ enum Suite {
 
     Topology topology(int groups, @Nullable StoreMode store) {
         return new Topology(
-                this == FIVE_NODES ? 5 : store == StoreMode.ALONE ? 1 : 3,
+                this == FIVE_NODES ? 5 : store == null ? 3 : store.nodes(),
                 this == TLS || this == TLS_GROUPS,
                 Duration.ofMillis(this == DELAY ? 10 : 0),
                 groups,

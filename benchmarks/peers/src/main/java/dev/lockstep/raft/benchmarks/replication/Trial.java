@@ -22,6 +22,9 @@ record Trial(
         int round,
         Duration length,
         Supplier<Duration> othersCpu) {
+    private static final Duration MAX_CYCLE = Duration.ofHours(1);
+    private static final Duration MAX_COMPACTION = Duration.ofMinutes(1);
+
     /** Measures after an unmeasured ramp. Throws only if the cluster is no longer usable. */
     Sample run() throws IOException, InterruptedException {
         boolean warm = ramp.run(this::rampStep);
@@ -30,7 +33,8 @@ record Trial(
         long bytesBefore = cluster.allocatedBytes();
         Duration othersBefore = othersCpu.get();
         CpuTime before = cluster.cpuTime();
-        Measurement result = cluster.run(cell.load(), length);
+        Measurement result =
+                cell.cycleWrites() == 0 ? cluster.run(cell.load(), length) : runCycle();
         CpuTime cpu = cluster.cpuTime().minus(before);
         Duration others = othersCpu.get().minus(othersBefore);
         long bytes = cluster.allocatedBytes() - bytesBefore;
@@ -53,6 +57,13 @@ record Trial(
             sample = sample.withCaveat("the compilers were still busy after the ramp");
         }
         return result.errors() == 0 ? sample : sample.withCaveat("some operations failed");
+    }
+
+    /** Returns once the flushes and compactions have ended, so that their CPU time counts. */
+    private Measurement runCycle() throws IOException, InterruptedException {
+        Measurement result = cluster.run(cell.load(), MAX_CYCLE, cell.cycleWrites());
+        cluster.awaitQuiet(MAX_COMPACTION);
+        return result;
     }
 
     private Ramp.Step rampStep() throws IOException, InterruptedException {

@@ -1,12 +1,13 @@
 package dev.lockstep.raft.benchmarks.replication;
 
-import dev.lockstep.raft.benchmarks.replication.adapter.StoreKeys;
+import dev.lockstep.raft.benchmarks.replication.adapter.StoreMode;
 import dev.lockstep.raft.benchmarks.replication.load.Load;
 import dev.lockstep.raft.benchmarks.replication.load.Route;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
@@ -23,16 +24,21 @@ record WarmUp(List<Load> loads, Duration limit, long fillingWrites) {
     private static final double IDLE_PERCENT = 6;
     private static final int HEAVY_BYTES_IN_FLIGHT = 32 * 1_024;
 
-    private static final Load FILL = Load.parse("1000x128");
+    private static final Load FILL = Load.parse("1000x150");
 
     static WarmUp of(Collection<Cell> cells, Duration limit) {
         Stream<Load> closedLoops =
                 cells.stream().map(Cell::load).filter(load -> load.perSecond() == 0);
         boolean oneGroup = cells.stream().allMatch(cell -> cell.groups() == 1);
         Stream<Load> light = oneGroup ? Stream.of(Load.writes(16)) : Stream.empty();
-        boolean hasStore = cells.stream().anyMatch(cell -> cell.store() != null);
-        return new WarmUp(
-                Stream.concat(light, closedLoops).toList(), limit, hasStore ? StoreKeys.COUNT : 0);
+        long keys =
+                cells.stream()
+                        .map(Cell::store)
+                        .filter(Objects::nonNull)
+                        .mapToLong(StoreMode::keys)
+                        .max()
+                        .orElse(0);
+        return new WarmUp(Stream.concat(light, closedLoops).toList(), limit, keys);
     }
 
     /** Favors light loads, which run the per-batch code most often and add little to the logs. */

@@ -27,8 +27,9 @@ public final class Worker {
      * A request from the driver.
      *
      * @param load the load of {@link Action#RUN}, and otherwise null
+     * @param operations the number of operations that ends a closed loop before its time
      */
-    record Request(Action action, @Nullable Load load, long millis) {}
+    record Request(Action action, @Nullable Load load, long millis, long operations) {}
 
     /** The groups that a node leads: in total, and of those that are assigned to it. */
     record Leaderships(int total, int assigned) {}
@@ -69,7 +70,7 @@ public final class Worker {
 
     private Object handle(Request request) throws Exception {
         return switch (request.action()) {
-            case RUN -> run(Objects.requireNonNull(request.load()), request.millis());
+            case RUN -> run(Objects.requireNonNull(request.load()), request);
             case IS_LEADER -> adapter.isLeader();
             case SPREAD_LEADERS -> spreadLeaders();
             case ALLOCATED_BYTES -> allocatedBytes();
@@ -86,29 +87,30 @@ public final class Worker {
         };
     }
 
-    private Measurement run(Load load, long millis) throws Exception {
+    private Measurement run(Load load, Request limits) throws Exception {
         int bytes = load.bytes();
-        LoadGenerator.Operation write = () -> adapter.write(Payloads.next(bytes));
-        LoadGenerator.Operation forward = () -> adapter.forward(Payloads.next(bytes));
+        Payloads payloads = config.store() == null ? Payloads.RANDOM : Payloads.json();
+        LoadGenerator.Operation write = () -> adapter.write(payloads.next(bytes));
+        LoadGenerator.Operation forward = () -> adapter.forward(payloads.next(bytes));
         LoadGenerator.Operation read =
                 config.store() == null
                         ? adapter::read
                         : () -> adapter.readRow(Payloads.randomEarlierSequence());
         return switch (load.route()) {
-            case LEADER -> run(load, load.isRead() ? read : write, millis);
-            case SKEWED -> run(load, () -> adapter.write(Payloads.nextSkewed(bytes)), millis);
-            case SESSION -> run(load, () -> adapter.writeInSession(Payloads.next(bytes)), millis);
-            case FOLLOWER -> run(load, forward, millis);
+            case LEADER -> run(load, load.isRead() ? read : write, limits);
+            case SKEWED -> run(load, () -> adapter.write(payloads.nextSkewed(bytes)), limits);
+            case SESSION -> run(load, () -> adapter.writeInSession(payloads.next(bytes)), limits);
+            case FOLLOWER -> run(load, forward, limits);
             case SPREAD -> {
                 int share = (load.inFlight() + config.index()) / config.nodes();
-                yield run(load.withInFlight(share), adapter.isLeader() ? write : forward, millis);
+                yield run(load.withInFlight(share), adapter.isLeader() ? write : forward, limits);
             }
-            case GROUP_LEADERS -> runInLedGroups(load, millis);
+            case GROUP_LEADERS -> runInLedGroups(load, limits);
         };
     }
 
     /** Keeps the same number of writes in flight in each group, however fast the group is. */
-    private Measurement runInLedGroups(Load load, long millis) throws Exception {
+    private Measurement runInLedGroups(Load load, Request limits) throws Exception {
         Queue<Integer> free = new ArrayBlockingQueue<>(load.inFlight());
         for (int slot = 0; slot < load.inFlight(); slot++) {
             if (adapter.leads(slot % config.groups())) {
@@ -118,18 +120,21 @@ public final class Worker {
         LoadGenerator.Operation write =
                 () -> {
                     Integer group = free.remove();
-                    return adapter.write(group, Payloads.next(load.bytes()))
+                    return adapter.write(group, Payloads.RANDOM.next(load.bytes()))
                             .whenComplete((result, error) -> free.add(group));
                 };
-        return run(load.withInFlight(free.size()), write, millis);
+        return run(load.withInFlight(free.size()), write, limits);
     }
 
-    private Measurement run(Load load, LoadGenerator.Operation operation, long millis)
+    private Measurement run(Load load, LoadGenerator.Operation operation, Request limits)
             throws Exception {
         return load.inFlight() == 0
                 ? Measurement.NONE
                 : new LoadGenerator(load, operation)
-                        .run(Duration.ofMillis(millis), product.loadThreads());
+                        .run(
+                                Duration.ofMillis(limits.millis()),
+                                limits.operations(),
+                                product.loadThreads());
     }
 
     private Leaderships spreadLeaders() throws Exception {
@@ -167,7 +172,7 @@ public final class Worker {
     private long writeUntilCommitted() throws Exception {
         while (firstCommitMillis.get() == 0) {
             // Created in every pass, so that the first write does not wait for class loading.
-            byte[] command = Payloads.next(Load.DEFAULT_BYTES);
+            byte[] command = Payloads.RANDOM.next(Load.DEFAULT_BYTES);
             if (adapter.isLeader()) {
                 // A new leader may refuse writes at first; the next pass retries.
                 var unused = adapter.write(command).thenRun(this::onCommit);

@@ -15,7 +15,7 @@ class DelayProxyTest {
     @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void forwardsBothDirectionsAndClosesAfterTheLastByte() throws Exception {
         InetAddress loopback = InetAddress.getLoopbackAddress();
-        byte[] response = Payloads.next(200_000);
+        byte[] response = Payloads.RANDOM.next(200_000);
         try (var listener = new ServerSocket(0, 1, loopback);
                 var proxy = new DelayProxy(0, listener.getLocalPort(), Duration.ofMillis(1));
                 var client = new Socket(loopback, proxy.port())) {

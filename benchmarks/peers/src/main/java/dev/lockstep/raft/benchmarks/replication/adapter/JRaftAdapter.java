@@ -162,7 +162,7 @@ final class JRaftAdapter implements Adapter {
                             if (!status.isOk()) {
                                 throw new IOException(status.toString());
                             }
-                            response.complete(stores.get(0).read(StoreKeys.of(sequence)));
+                            response.complete(stores.get(0).read(sequence));
                         } catch (IOException | RocksDBException | RuntimeException e) {
                             response.completeExceptionally(e);
                         }

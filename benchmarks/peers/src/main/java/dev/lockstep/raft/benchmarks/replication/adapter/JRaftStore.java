@@ -26,12 +26,14 @@ final class JRaftStore extends StateMachineAdapter {
 
     private final boolean readsOldValue;
     private final Counter counter;
+    private final StoreKeys keys;
     private final RocksDB database;
     private final WriteOptions unsynced;
 
     JRaftStore(Path directory, Counter counter, StoreMode mode) throws IOException {
         readsOldValue = mode.reads();
         this.counter = counter;
+        keys = new StoreKeys(mode.keys());
         try {
             database = RocksDB.open(options(mode), directory.toString());
         } catch (RocksDBException e) {
@@ -49,13 +51,13 @@ final class JRaftStore extends StateMachineAdapter {
             options.setTableFormatConfig(
                     new BlockBasedTableConfig()
                             .setFilterPolicy(new BloomFilter(10))
-                            .setBlockCache(new LRUCache((mode.isSlow() ? 16 : 256) << 20)));
+                            .setBlockCache(new LRUCache((mode.isSlow() ? 16 : 128) << 20)));
         }
         return mode.isSlow() ? options.setWriteBufferSize(8 << 20) : options;
     }
 
-    byte[] read(byte[] key) throws RocksDBException {
-        return Objects.requireNonNull(database.get(key), "a written row is missing");
+    byte[] read(long sequence) throws RocksDBException {
+        return Objects.requireNonNull(database.get(keys.of(sequence)), "a written row is missing");
     }
 
     @Override
@@ -68,7 +70,7 @@ final class JRaftStore extends StateMachineAdapter {
                 counter.apply(command);
                 byte[] value = new byte[command.remaining()];
                 command.get(command.position(), value);
-                byte[] key = StoreKeys.of(command);
+                byte[] key = keys.of(command);
                 if (readsOldValue) {
                     database.get(key);
                 }

@@ -159,7 +159,7 @@ final class LockstepAdapter implements Adapter {
 
     @Override
     public CompletableFuture<?> readRow(long sequence) {
-        return group.read(Payload.wrap(StoreKeys.of(sequence)));
+        return group.read(Payload.of(sequence));
     }
 
     @Override

@@ -6,8 +6,8 @@ import java.util.Locale;
 public enum StoreMode {
     /** Reads the old value and writes a new one. */
     UPDATE,
-    /** Like {@link #UPDATE}, but Lockstep spends half of the same memory on a cache of rows. */
-    CACHED,
+    /** Like {@link #UPDATE}, with ten times the rows, on one node. */
+    LARGE,
     /** Like {@link #UPDATE}, but Lockstep does not partition its filters and indexes. */
     WHOLE,
     /** Like {@link #UPDATE}, with a cache for a tenth of the rows, on a disk that reads slowly. */
@@ -21,7 +21,17 @@ public enum StoreMode {
 
     /** Returns whether commands read, so that both systems' databases are tuned for reads. */
     public boolean reads() {
-        return this == UPDATE || this == CACHED || this == WHOLE || isSlow();
+        return this == UPDATE || this == LARGE || this == WHOLE || isSlow();
+    }
+
+    /** Returns the number of keys, and of the commands that fill the store. */
+    public int keys() {
+        return (this == LARGE ? 10 : 1) * StoreKeys.SCATTERED;
+    }
+
+    /** Returns the size of the cluster. */
+    public int nodes() {
+        return this == LARGE || this == ALONE ? 1 : 3;
     }
 
     /** Returns whether the store is larger than its cache, and on a slow disk. */

@@ -57,8 +57,12 @@ public final class LoadGenerator {
         permits = new Semaphore(load.inFlight());
     }
 
-    /** Runs the load on at most {@code maxThreads} threads. Call it once. */
-    public Measurement run(Duration length, int maxThreads) throws Exception {
+    /**
+     * Runs the load on at most {@code maxThreads} threads. Call it once.
+     *
+     * @param maxOperations the number of operations that ends a closed loop before its time
+     */
+    public Measurement run(Duration length, long maxOperations, int maxThreads) throws Exception {
         int threads = Math.min(maxThreads, load.inFlight());
         ExecutorService executor = Executors.newFixedThreadPool(threads);
         long startNanos = nanoTime.getAsLong();
@@ -66,7 +70,7 @@ public final class LoadGenerator {
                 () ->
                         load.perSecond() > 0
                                 ? openLoop(startNanos, length.toNanos())
-                                : closedLoop(startNanos, length.toNanos());
+                                : closedLoop(startNanos, length.toNanos(), maxOperations);
         boolean finished = true;
         try {
             for (Future<Boolean> thread : executor.invokeAll(Collections.nCopies(threads, loop))) {
@@ -76,7 +80,8 @@ public final class LoadGenerator {
             executor.shutdownNow();
         }
         acquire(load.inFlight());
-        double seconds = Math.max(length.toNanos(), nanoTime.getAsLong() - startNanos) / 1e9;
+        long scheduledNanos = load.perSecond() > 0 ? length.toNanos() : 0;
+        double seconds = Math.max(scheduledNanos, nanoTime.getAsLong() - startNanos) / 1e9;
         return new Measurement(
                 latencies.getTotalCount(),
                 errors.get(),
@@ -87,8 +92,10 @@ public final class LoadGenerator {
                 latencies.getValueAtPercentile(99.9) / 1e6);
     }
 
-    private boolean closedLoop(long startNanos, long lengthNanos) throws Exception {
-        while (nanoTime.getAsLong() - startNanos < lengthNanos) {
+    private boolean closedLoop(long startNanos, long lengthNanos, long maxOperations)
+            throws Exception {
+        while (nanoTime.getAsLong() - startNanos < lengthNanos
+                && scheduled.getAndIncrement() < maxOperations) {
             acquire(1);
             submit(nanoTime.getAsLong());
         }

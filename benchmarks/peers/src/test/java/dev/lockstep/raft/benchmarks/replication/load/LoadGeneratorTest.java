@@ -56,6 +56,6 @@ class LoadGeneratorTest {
 
     private Measurement run(Load load, LoadGenerator.Operation operation) throws Exception {
         return new LoadGenerator(load, operation, nanoTime::get, nanoTime::addAndGet)
-                .run(Duration.ofSeconds(1), 1);
+                .run(Duration.ofSeconds(1), Long.MAX_VALUE, 1);
     }
 }
