@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
@@ -18,7 +19,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * <p>A concurrent query works on a copy of the ranges. Those that it finds were empty in its own
  * version, so they are adopted without the keys that have been put since.
  *
- * <p>Confined to the apply thread, which must report every write to the database.
+ * <p>Confined to the apply thread, which must report every commit.
  */
 final class DeletedRows {
     /**
@@ -37,7 +38,7 @@ final class DeletedRows {
     }
 
     RowSource latest() {
-        return new SkippingSource(database.latest(), current, skipped -> {});
+        return new SkippingSource(database.held.latest(), current, skipped -> {});
     }
 
     /** Returns the rows as they are now, for use on another thread. The caller releases them. */
@@ -48,7 +49,7 @@ final class DeletedRows {
         return pinned;
     }
 
-    /** Reports changes that have been written. An empty value is a deletion. */
+    /** Reports changes that have been committed. An empty value is a deletion. */
     void onCommit(Map<byte[], Optional<byte[]>> changes) {
         adoptReleased();
         if (current.isEmpty() && running.isEmpty()) {
@@ -88,9 +89,11 @@ final class DeletedRows {
 
     /** The rows that a concurrent query reads, on one thread at a time. */
     final class PinnedRows {
+        private final NavigableMap<byte[], Optional<byte[]>> held = database.held.writeOrCopy();
         private final Database.Version version = database.pin();
         private final EmptyRanges found = new EmptyRanges();
-        private final RowSource rows = new SkippingSource(version, current.copy(), found::add);
+        private final RowSource rows =
+                new SkippingSource(new OverlaidRows(held, version), current.copy(), found::add);
 
         /** The keys that each later commit has put. Confined to the apply thread. */
         private final List<List<byte[]>> missed = new ArrayList<>();

@@ -27,7 +27,7 @@ record Page(List<Row<byte[], byte[]>> rows, boolean endsAtDeletions, long skippe
      * Measured against 16, with which a table that had lost 98% of its rows took twice as long to
      * scan, and against 256, with which a queue with stuck rows took twice as long to poll.
      */
-    private static final int LONG_RUN = 64;
+    static final int LONG_RUN = 64;
 
     /** Reads a page. The caller keeps the database and the snapshot open. */
     static Page read(

@@ -57,9 +57,12 @@ final class RocksMetrics implements StoreMetrics {
 
     @Override
     public OptionalLong sizeBytes() {
+        Batch batch = current.get();
+        long heldBytes = batch == null ? 0 : batch.database().held.bytes();
         return read(
                 db ->
-                        db.getAggregatedLongProperty("rocksdb.live-sst-files-size")
+                        heldBytes
+                                + db.getAggregatedLongProperty("rocksdb.live-sst-files-size")
                                 + db.getAggregatedLongProperty("rocksdb.cur-size-all-mem-tables"));
     }
 

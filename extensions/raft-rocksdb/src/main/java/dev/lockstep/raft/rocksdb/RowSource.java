@@ -7,6 +7,11 @@ import org.jspecify.annotations.Nullable;
 interface RowSource {
     byte @Nullable [] get(byte[] key);
 
+    /** Like {@link #get}, for a row that the application asks for, and so may ask for again. */
+    default byte @Nullable [] getAndKeep(byte[] key) {
+        return get(key);
+    }
+
     /** Returns the first rows of a range: at most {@code limit}, and none only if it has none. */
     List<Row<byte[], byte[]>> page(KeyRange range, boolean descending, int limit);
 

@@ -122,6 +122,7 @@ final class Store {
             staged.startCompactor();
             restored.commit(
                     staged.notes().stream().map(note -> new Note(note.key(), null)).toList());
+            staged.held.write(); // here a full disk makes the replica wait
             users.put(staged, 1);
             batch = restored;
         } catch (IOException | RuntimeException e) {

@@ -24,6 +24,9 @@ final class Writer implements AutoCloseable {
     /** Whether writes are stopped for a compaction that has no space. */
     private volatile boolean lacksSpace;
 
+    /** The background errors that are known to have left the database writable. */
+    private volatile long harmlessErrors;
+
     Writer(RocksDB db, WriteOptions options) {
         this.db = db;
         waiting = options;
@@ -31,6 +34,7 @@ final class Writer implements AutoCloseable {
     }
 
     void write(WriteBatch batch) throws RocksDBException {
+        long earlierErrors = backgroundErrors();
         long errorsBefore = -1;
         while (!tryWrite(batch)) {
             if (db.getLongProperty("rocksdb.is-write-stopped") == 0) {
@@ -54,6 +58,12 @@ final class Writer implements AutoCloseable {
             stoppedNanos.addAndGet(System.nanoTime() - startNanos);
         }
         lacksSpace = false;
+        harmlessErrors = earlierErrors;
+    }
+
+    /** Returns whether anything has failed since the last successful write began. */
+    boolean mayRefuse() throws RocksDBException {
+        return lacksSpace || backgroundErrors() != harmlessErrors;
     }
 
     /** Returns how long stopped writes have waited. RocksDB counts only the delayed ones. */

@@ -77,6 +77,22 @@ class FullVolumeTest {
     }
 
     @Test
+    void heldRowsStayReadableAndAreWrittenOnceThereIsSpace() throws Exception {
+        machine.open();
+        machine.store("a", 1);
+        fill(0);
+        assertThatThrownBy(machine::sync).isInstanceOf(StoreFullException.class);
+        assertThatThrownBy(() -> machine.store("b", 1)).isInstanceOf(StoreFullException.class);
+
+        assertThat(machine.store.batch().database().held.bytes()).isPositive();
+        assertThat(machine.contents()).isEqualTo("a,b");
+        var query = machine.prepareQuery(Payload.EMPTY);
+        assertThat(query.run().asString()).isEqualTo("a,b");
+        query.close();
+        assertResumesWith(2);
+    }
+
+    @Test
     void commitFailsInsteadOfWaitingForACompaction() throws Exception {
         machine =
                 new ScriptedMachine(

@@ -90,12 +90,14 @@ class SkippedRangesTest {
     void queueWithStuckRowsStaysCheapToPoll(boolean descending) throws IOException {
         put(0, 5_003);
         delete(3, 5_000);
+        database.held.write();
         assertThat(stepsOfScan(batch, descending)).isGreaterThanOrEqualTo(5_000);
 
         for (long next = 5_003; next < 10_000; next += 100) {
             put(next, 100);
             assertThat(stepsOfScan(batch, descending)).isLessThan(500);
             delete(next, 100);
+            database.held.write();
         }
         assertThat(stepsOfScan(batch, descending)).isLessThan(500);
     }
@@ -104,6 +106,7 @@ class SkippedRangesTest {
     @ValueSource(longs = {0, 200_000})
     void manyNewRowsDoNotDisplaceTheRangeBesideThem(long first) throws IOException {
         delete(100_000, 5_000);
+        database.held.write();
         assertThat(stepsOfScan(batch, false)).isGreaterThanOrEqualTo(5_000);
 
         put(first, 10_000);

@@ -57,6 +57,9 @@ class StoreModelTest {
             for (int episode = 0; episode < 30; episode++) {
                 ModelReplica replica = all.get(episode % 3);
                 runCommands(replica, random);
+                if (random.nextInt(4) == 0) {
+                    replica.crash();
+                }
                 Query outliving = prepare(replica);
                 if (random.nextInt(5) == 0) {
                     replica.installFrom(all.get((episode + 1 + random.nextInt(2)) % 3));
@@ -73,6 +76,7 @@ class StoreModelTest {
         Deque<Query> prepared = new ArrayDeque<>();
         List<CompletableFuture<Void>> running = new ArrayList<>();
         int commandsPerBatch = 1 + random.nextInt(8);
+        boolean isQueried = random.nextBoolean(); // a concurrent query writes the held commits
         for (int command = 0; command < 60; command++) {
             replica.applyNext();
             replica.checkHash();
@@ -82,7 +86,7 @@ class StoreModelTest {
             if (random.nextInt(80) == 0) {
                 replica.sync();
             }
-            if (random.nextInt(6) == 0) {
+            if (isQueried && random.nextInt(6) == 0) {
                 prepared.add(prepare(replica));
             } else if (random.nextInt(5) == 0 && !prepared.isEmpty()) {
                 running.add(prepared.remove().start());
