@@ -247,6 +247,8 @@ class RowCacheTest {
     void chosenSizeIsAddedToTheBudget() {
         assertThat(RocksMemory.ofBytes(8 << 20).withRowCache(1 << 20).limitBytes())
                 .isEqualTo(9 << 20);
+        assertThat(RocksMemory.ofBytes(8 << 20).withRowCache(1 << 30).activeBufferBytes())
+                .isEqualTo(2 << 20);
         assertThat(RocksMemory.shared().withRowCache(0).limitBytes()).isEqualTo(256 << 20);
         for (long bytes : new long[] {-1, RowCache.SEGMENT_BYTES - 1, RowCache.MAX_BYTES + 1}) {
             assertThatIllegalArgumentException()
