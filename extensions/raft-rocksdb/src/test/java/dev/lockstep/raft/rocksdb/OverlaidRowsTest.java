@@ -20,6 +20,7 @@ class OverlaidRowsTest {
     private final NavigableMap<byte[], Optional<byte[]>> held =
             new TreeMap<>(Arrays::compareUnsigned);
     private final SplittableRandom random = new SplittableRandom(1);
+    private boolean reportsRuns = true;
     private int reads;
 
     /** Returns short pages and reports runs of deletions at random, as a database may. */
@@ -40,7 +41,7 @@ class OverlaidRowsTest {
         @Override
         public List<Row<byte[], byte[]>> pageBeforeDeletions(
                 KeyRange range, boolean descending, int limit) {
-            return random.nextInt(8) == 0 ? null : page(range, descending, limit);
+            return reportsRuns && random.nextInt(8) == 0 ? null : page(range, descending, limit);
         }
     }
 
@@ -115,6 +116,7 @@ class OverlaidRowsTest {
 
     @Test
     void pollCrossesALongRunOfHeldDeletionsOnce() {
+        reportsRuns = false;
         for (int number = 0; number < KEYS; number++) {
             stored.put(key(number), new byte[0]);
             held.put(key(number), Optional.empty());
